@@ -18,9 +18,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The outcome of one run of a litmus test: what its calls have shown. It has costs and counters only if the test asks.
+ * The outcome of one run of a litmus test: the facts that its calls have shown. A {@link Fact} is a named value, such
+ * as {@code result=0} or {@code tag=5}. Costs and counters ({@link CallMeasure}) are among the facts only if the test
+ * asks for them.
  *
- * @param calls the facts of each call, by name. A fact has a value for each page or granule, or one if all are equal.
+ * @param calls for each call, a map from the name of a fact to its values. A fact has one value for each page or
+ *     granule, or a single value if all are equal
  */
 public record Answer(List<Map<String, List<String>>> calls) {
     /** The names of the facts for what a call returns, and for the signal that an access gets. */
@@ -52,12 +55,12 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** The names of the facts of a page's swap slot. A kernel has them only if the test names one. */
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
-    /** The facts that a call always has. */
+    /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
     public static List<String> names(Call call) {
         List<String> names = new ArrayList<>(List.of(RESULT));
         if (call.type().access()) {
             names.add(SIGNAL);
-            fields(call).forEach(field -> names.add(Output.lower(field)));
+            fieldsReadBy(call).forEach(field -> names.add(Output.lower(field)));
         } else if (call.is(Arg.VIEW, "each") || call.type() == CallType.OBSERVE && !call.has(Arg.VIEW)) {
             names.addAll(PAGE_FACTS);
             names.addAll(List.of(SAVED_TAGS, SWAP_COUNT));
@@ -73,6 +76,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
     }
 
+    /** Returns this outcome with the given facts removed. */
     Answer without(Set<Fact> facts) {
         List<Map<String, List<String>>> kept = new ArrayList<>();
         calls.forEach(call -> kept.add(new LinkedHashMap<>(call)));
@@ -86,8 +90,8 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     /**
-     * The facts in which this outcome differs from the most similar of some others. Empty if one agrees, or there is
-     * none.
+     * Finds the most similar of the other outcomes, and returns the facts in which this one differs from it. Empty if
+     * one of them agrees with this outcome, or if there are no others.
      */
     public Set<Fact> differencesFromClosest(List<Answer> others) {
         return others.stream()
@@ -114,7 +118,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return differences;
     }
 
-    private static List<Content.Field> fields(Call call) {
+    private static List<Content.Field> fieldsReadBy(Call call) {
         return Stream.of(Content.Field.values()).filter(call.type()::reads).toList();
     }
 
@@ -126,10 +130,11 @@ public record Answer(List<Map<String, List<String>>> calls) {
             valuesByName.computeIfAbsent(name, absent -> new ArrayList<>()).add(value);
         }
 
+        /** Adds what an access to one granule has shown: its signal, and the data or tag that it has read. */
         public void addAccess(Call call, Observation.Access page, int granule) {
             add(SIGNAL, SIGNALS.get(page.fault().ordinal()));
             boolean faulted = page.fault() != Observation.Fault.NONE;
-            for (Content.Field field : fields(call)) {
+            for (Content.Field field : fieldsReadBy(call)) {
                 add(
                         Output.lower(field),
                         faulted ? NOTHING : Integer.toString(page.content().get(field, granule)));
@@ -144,7 +149,10 @@ public record Answer(List<Map<String, List<String>>> calls) {
         }
     }
 
-    /** The granules that a {@code read} shows. The specification checks the others. */
+    /**
+     * The granules whose data and tags a {@code read} call shows: those that the program writes, or else granule 0. The
+     * other granules are checked too, but are not part of the outcome.
+     */
     public static int[] writtenGranules(Program program) {
         int[] granules = program.calls().stream()
                 .filter(call -> call.type().takes(Arg.DATA) || call.type().takes(Arg.TAG))

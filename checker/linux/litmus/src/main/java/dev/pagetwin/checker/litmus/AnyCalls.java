@@ -18,7 +18,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The calls that {@code any} tries: each type of call, in each process of a test, on the test's pages. */
+/**
+ * Lists the candidates for an {@code any} line of a litmus test. Such a line stands for an arbitrary call, and
+ * {@link AnyExpander} makes a case for each candidate.
+ *
+ * <p>A candidate is a <em>form</em> applied to a range of pages. A form is a type of call with interesting arguments,
+ * such as {@code mprotect prot=ro}. The ranges are those that are mapped in any process, and those that the test's own
+ * calls name.
+ */
 public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
     static final Set<CallType> UNRELATED = EnumSet.of(
@@ -30,7 +37,7 @@ public final class AnyCalls {
             CallType.MTE_REFUSAL,
             CallType.GUEST_REFUSAL);
 
-    /** The forms of the calls that do little with their default arguments, or take another path with others. */
+    /** The forms of each type of call whose default arguments are not enough, since others take another kernel path. */
     private static final Map<CallType, List<Call>> FORMS =
             Stream.of("""
                     mmap; mmap mte=yes
@@ -47,6 +54,7 @@ public final class AnyCalls {
     private final Program written;
     private final List<Call> forms = new ArrayList<>();
 
+    /** @param written the program as the file has it */
     AnyCalls(Program written) {
         this.written = written;
         boolean usesFile = written.uses(Arg.MAP) || written.calls().stream().anyMatch(call -> isOnFile(call.type()));
@@ -72,17 +80,21 @@ public final class AnyCalls {
     }
 
     /**
-     * The size of a test range in which the first {@code pages} can move to an aligned address, and to the next one.
+     * The size that the test's address range needs so that {@code any} can move its first {@code pages} pages
+     * elsewhere: to an address that is aligned to the folio size, and to the unaligned one after it.
      */
     static int withRoomToMove(int pages, Call setup) {
         int folio = folioPages(setup);
-        return (pages + folio - 1) / folio * folio + pages + (folio > 1 ? 1 : 0);
+        int alignedDestination = (pages + folio - 1) / folio * folio;
+        int roomToMisalign = folio > 1 ? 1 : 0;
+        return alignedDestination + pages + roomToMisalign;
     }
 
     private static int folioPages(Call setup) {
         return 1 << setup.get(Arg.ORDER);
     }
 
+    /** Whether a call names a file offset in place of an address. */
     private static boolean isOnFile(CallType type) {
         return type == CallType.FILE_SYNC || type.takes(Arg.OFF) && !type.takes(Arg.VA);
     }
@@ -96,19 +108,19 @@ public final class AnyCalls {
     }
 
     /**
-     * The calls that the specification defines in a state. An unchecked test gets no others, since those may crash a
-     * kernel.
+     * The candidates whose effect the specification defines in a state. Even a test with {@code unchecked=yes} gets no
+     * others, since those may crash a kernel.
      */
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
-        Set<Range> ranges = ranges(memory);
-        int child = IntStream.range(1, Memory.PROCESSES)
+        Set<Range> ranges = candidateRanges(memory);
+        int unusedProcess = IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.alive(mm))
                 .findFirst()
                 .orElse(0);
         for (Call form : forms) {
             for (Range range : ranges) {
-                Call call = on(range, form).with(Arg.CHILD, child);
+                Call call = applyTo(range, form).with(Arg.CHILD, unusedProcess);
                 if (call.type().takes(Arg.TO)) {
                     destinations(memory, call).forEach(to -> calls.add(call.with(Arg.TO, to)));
                 } else if (isOnFile(call.type())) {
@@ -123,10 +135,10 @@ public final class AnyCalls {
     }
 
     /**
-     * Each stretch of mapped pages, its first and its last page, and the ranges of the test's calls. An {@code observe}
-     * must not add cases.
+     * The ranges to try: each stretch of mapped pages, its first page and its last page, and the range of each of the
+     * test's calls. The range of an {@code observe} is left out, so that observing does not add cases.
      */
-    private Set<Range> ranges(Memory memory) {
+    private Set<Range> candidateRanges(Memory memory) {
         Set<Range> ranges = new LinkedHashSet<>();
         for (Range mapped : mappedRanges(memory)) {
             ranges.addAll(List.of(mapped, mapped.page(0), mapped.page(mapped.len() - 1)));
@@ -158,21 +170,21 @@ public final class AnyCalls {
         return ranges;
     }
 
-    /** A call on each stretch of mapped pages, of all processes, where it is defined. */
+    /** Returns a copy of the call for each stretch of mapped pages in each process, where it is defined there. */
     public static List<Call> onAllPages(Memory memory, Call call) {
         return mappedRanges(memory).stream()
-                .map(range -> on(range, call))
+                .map(range -> applyTo(range, call))
                 .filter(memory::defines)
                 .toList();
     }
 
-    private static Call on(Range range, Call call) {
+    private static Call applyTo(Range range, Call call) {
         return call.with(Arg.MM, range.mm()).with(Arg.VA, range.va()).with(Arg.LEN, range.len());
     }
 
     /**
-     * The first destination that keeps the pages' alignment in a folio, and the first that does not. mremap goes to a
-     * hole.
+     * Up to two destinations for a call that moves pages: the first that keeps the pages' alignment within a folio, and
+     * the first that does not. An mremap goes only to a hole.
      */
     private static Collection<Integer> destinations(Memory memory, Call call) {
         Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import java.util.ArrayList;
@@ -12,22 +13,25 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What the {@code any} lines of a test stand for in one case.
+ * The calls that replace the {@code any} lines of a litmus test in one case.
  *
- * @param calls the calls in their place
- * @param places for each call of the file, its index in the case's program. That is {@link Litmus#NO_CALL} for an
- *     {@code any} line, and for a call that is not defined after the chosen ones. Empty for a test without {@code any}.
+ * <p>The replacement shifts the later calls. So a call has two indexes: one among the lines of the file, and one in the
+ * case's program, which is called its <em>place</em>.
+ *
+ * @param calls the chosen calls, in order
+ * @param places for each call of the file, its place. That is {@link Program#NO_CALL} for an {@code any} line, and for
+ *     a call that is dropped because it is not defined after the chosen ones. Empty for a test without {@code any}
  */
 public record AnyChoice(List<Call> calls, List<Integer> places) {
     /** The choice of a test without {@code any}. */
     static final AnyChoice NONE = new AnyChoice(List.of(), List.of());
 
-    /** How many choices of several calls a list names. */
+    /** How many choices of more than one call {@link #describe} lists. */
     private static final int SEQUENCES_SHOWN = 6;
 
-    /** The index in the program of a call of the file, or {@link Litmus#NO_CALL}. */
+    /** The index in the program of a call of the file, or {@link Program#NO_CALL}. */
     int placeOf(int call) {
-        return places.isEmpty() || call == Litmus.NO_CALL ? call : places.get(call);
+        return places.isEmpty() || call == Program.NO_CALL ? call : places.get(call);
     }
 
     /** The index in the file of a call of the program. */
@@ -42,7 +46,7 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
         }
         List<Map<String, List<String>>> written = new ArrayList<>();
         for (int place : places) {
-            written.add(place == Litmus.NO_CALL ? Map.of() : ofProgram.calls().get(place));
+            written.add(place == Program.NO_CALL ? Map.of() : ofProgram.calls().get(place));
         }
         return new Answer(written);
     }
@@ -55,7 +59,10 @@ public record AnyChoice(List<Call> calls, List<Integer> places) {
                 .collect(Collectors.joining("", call.type().text(), ""));
     }
 
-    /** Lists every single call among some choices, and the first few sequences that have none of those calls. */
+    /**
+     * Describes choices for a message. It lists each choice of a single call, and then the first few longer sequences
+     * that contain none of those calls.
+     */
     static String describe(List<AnyChoice> choices) {
         Set<Call> singles = new HashSet<>();
         Set<String> texts = new LinkedHashSet<>();

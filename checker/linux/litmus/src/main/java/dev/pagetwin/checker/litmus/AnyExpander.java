@@ -17,7 +17,19 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns a case with {@code any} lines into a case for each choice of calls. */
+/**
+ * Expands the {@code any} lines of a litmus test. A line {@code any N} stands for every sequence of up to N calls from
+ * {@link AnyCalls}, and each such choice becomes a case of its own.
+ *
+ * <p>The expansion is a depth-first search over the lines of the file:
+ *
+ * <ol>
+ *   <li>{@link #addLines} appends the written calls up to the next {@code any} line. A call that is no longer defined
+ *       after the earlier choices is dropped.
+ *   <li>{@link #addChoices} branches there: it goes on without a call, and with each candidate.
+ *   <li>{@link #addCase} turns a complete program into a case.
+ * </ol>
+ */
 final class AnyExpander {
     /** A call that does nothing, and keeps the place of an {@code any} line while the other lines are checked. */
     static final CallType PLACEHOLDER = CallType.SLEEP;
@@ -28,8 +40,11 @@ final class AnyExpander {
     record AnyLine(LitmusWord word, int maxCalls) {}
 
     /**
-     * The first calls of a program, and the state after them.
+     * The beginning of a program that is being built.
      *
+     * @param memory the predicted VMAs after the calls
+     * @param calls all calls so far
+     * @param chosen the calls among them that {@code any} has added
      * @param starts for each line so far, the number of calls before it
      */
     private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> starts) {
@@ -37,7 +52,7 @@ final class AnyExpander {
             return new Prefix(memory, calls, chosen, append(starts, calls.size()));
         }
 
-        /** Returns null if the call is not defined here. */
+        /** Returns this prefix with one more call, or null if the call is not defined here. */
         @Nullable
         Prefix then(Call call, boolean isChosen) {
             Memory after = new Step(call.with(Arg.RACE, 0)).predict(memory);
@@ -85,7 +100,7 @@ final class AnyExpander {
         return expanded;
     }
 
-    /** Adds each case that begins with some whole lines. */
+    /** Continues a prefix at the next line of the file, and adds every case that results. */
     private void addLines(Prefix earlier) {
         Prefix prefix = earlier;
         for (int line = earlier.starts.size(); line < written.program().calls().size(); line++) {
@@ -106,6 +121,11 @@ final class AnyExpander {
         addCase(prefix.atNextLine());
     }
 
+    /**
+     * Continues a prefix with every sequence of 0 to {@code maxCalls} candidates.
+     *
+     * @param word the {@code any} line, for an error message
+     */
     private void addChoices(Prefix prefix, LitmusWord word, int maxCalls) {
         addLines(prefix);
         if (maxCalls == 0) {
@@ -124,14 +144,17 @@ final class AnyExpander {
         }
     }
 
-    /** Adds a whole program, unless one of its races has lost a thread or has calls that cannot race. */
+    /**
+     * Adds a complete program as a case. The length of each race is recomputed, since its lines may have become more or
+     * fewer calls. No case results if a race has lost a thread, or has calls that cannot race.
+     */
     private void addCase(Prefix whole) {
         List<Call> calls = new ArrayList<>(whole.calls);
         List<Integer> places = new ArrayList<>();
         for (int line = 0; line < written.program().calls().size(); line++) {
             boolean kept = !anyLines.containsKey(line) && whole.callsOf(line, line) == 1;
             int place = whole.starts.get(line);
-            places.add(kept ? place : Litmus.NO_CALL);
+            places.add(kept ? place : Program.NO_CALL);
             int racingLines = written.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
                 int racingCalls = whole.callsOf(line + 1, line + racingLines);
@@ -157,10 +180,14 @@ final class AnyExpander {
         }
     }
 
+    /** Whether the program can run, and needs {@code unchecked=yes} only if the written program does too. */
     private boolean isAsDefinedAsWritten(Program program) {
         Program runnable = Variant.runnable(program);
-        return runnable != null
-                && (runnable.equals(program) || !written.program().defined().equals(written.program()));
+        if (runnable == null) {
+            return false;
+        }
+        boolean isFullyDefined = runnable.equals(program);
+        return isFullyDefined || !written.program().defined().equals(written.program());
     }
 
     private static <T> List<T> append(List<T> list, T last) {

@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The costs and counters of a call. They would split the rows of a table, so only a test that names one has it as a
- * fact.
+ * A cost or a counter of one call in a litmus test, such as its page faults or the change in a vmstat counter. These
+ * vary a lot between runs, and would split the rows of the outcome table. So a measure is part of an outcome only if
+ * the test names it. Each constant has a regular expression for the names that it covers.
  */
 public enum CallMeasure {
     FAULTS("faults"),
@@ -32,11 +33,13 @@ public enum CallMeasure {
     static final String NAMES =
             "faults, copies, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
-    /** The accesses that are instructions of the process. The kernel handles the faults of others without an abort. */
+    /**
+     * The accesses that are instructions of the process, whose faults are CPU aborts and so count as {@code faults}.
+     */
     private static final Set<CallType> ABORTING =
             EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /** The calls that can break COW in their range, and have no other way to give a page another frame. */
+    /** The calls that have {@code copies}: they can break COW, and have no other way to give a page another frame. */
     private static final Set<CallType> BREAKING_COW = EnumSet.of(
             CallType.STORE,
             CallType.STG,
@@ -67,7 +70,12 @@ public enum CallMeasure {
         return null;
     }
 
-    /** Throws {@link BadInput} at a word unless a call, which is counted from 0, has this measure. */
+    /**
+     * Throws {@link BadInput} unless this measure can be taken of a call.
+     *
+     * @param word the word of the test that names the measure
+     * @param index the call's index in the program
+     */
     void check(LitmusWord word, Program program, int index) {
         for (int first = 0; first <= index; first++) {
             int racing = program.calls().get(first).get(Arg.RACE);
@@ -83,7 +91,7 @@ public enum CallMeasure {
         word.expect(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
     }
 
-    /** An outcome without its measures. Any patch may move those, so they are no behaviour change. */
+    /** Returns an outcome without its measures. Any patch may change those, so they do not count as behaviour. */
     static Answer removeFrom(Answer outcome) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
         for (Map<String, List<String>> facts : outcome.calls()) {

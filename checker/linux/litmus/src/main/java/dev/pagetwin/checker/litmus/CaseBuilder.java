@@ -22,13 +22,26 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Builds one case of a litmus test, and checks that the specification defines it and that the executor can run it. */
+/**
+ * Builds one case of a litmus test: the program for one value of each variable. {@link LitmusParser} uses one builder
+ * for each combination of values.
+ *
+ * <ol>
+ *   <li>Each line is parsed, with its variables and sizes replaced by numbers.
+ *   <li>The calls are followed in sequence, to check that the specification defines each of them in the state before
+ *       it.
+ *   <li>The races are checked, to see that they can run on a real kernel.
+ * </ol>
+ *
+ * <p>A mistake is reported as {@link BadInput}, with its line and column.
+ */
 final class CaseBuilder {
+    /** The use of a variable, such as {@code $n}. */
     static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
     private static final List<String> CALL_NAMES =
             Stream.of(CallType.values()).map(CallType::text).toList();
 
-    /** How many calls before an undefined call its cause is looked for. */
+    /** How many calls before an undefined call are searched for an argument that would make it defined. */
     private static final int REMEDY_DISTANCE = 20;
 
     private final List<LitmusWord> setupLine;
@@ -59,7 +72,7 @@ final class CaseBuilder {
     /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
     Litmus.Case build() {
         try {
-            return new Litmus.Case(values, program(), sweptCall(Arg.FAIL_NTH), sweptCall(Arg.DELAY), NamedFacts.NONE);
+            return new Litmus.Case(values, program(), indexOfSweptCall(Arg.FAIL_NTH), indexOfSweptCall(Arg.DELAY), NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (values.isEmpty()) {
                 throw mistake;
@@ -90,29 +103,33 @@ final class CaseBuilder {
         return program;
     }
 
+    /** The size of the address range if the setup does not give one. */
     private int defaultPages(Call setup, List<Call> calls) {
         int pages = calls.stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         if (!anyLines.isEmpty()) {
             pages = AnyCalls.withRoomToMove(pages, setup);
         }
-        if (sweptCall(Arg.DELAY) != Litmus.NO_CALL) {
-            // A kernel's sweep drains the LRU batches with a page that nothing maps.
+        if (indexOfSweptCall(Arg.DELAY) != Program.NO_CALL) {
+            // On a kernel, a sweep of delays needs one more page, which it uses to drain the LRU batches.
             pages++;
         }
         return Math.min(pages, Arg.PAGES.max());
     }
 
-    /** Checks each call without its race. In the result, a call that must fail has its {@link Arg#ERROR}. */
+    /**
+     * Checks the calls one after the other, as if there were no races. Returns the program, in which each call that
+     * must fail has got its expected error as {@link Arg#ERROR}.
+     */
     private Program checkInSequence(Call setup, List<Call> written) {
         Memory memory = Memory.initial(setup);
         List<Call> checked = new ArrayList<>();
         for (int i = 0; i < written.size(); i++) {
-            Call call = anyLines.contains(i) ? written.get(i).with(Arg.MM, firstProcess(memory, i)) : written.get(i);
+            Call call = anyLines.contains(i) ? written.get(i).with(Arg.MM, firstLiveProcess(memory, i)) : written.get(i);
             checkArguments(call, i, memory);
             Call expecting = memory.unchecked() || call.has(Arg.ERROR) ? call : Errors.expecting(memory, call);
             Memory after = new Step(expecting.with(Arg.RACE, 0)).predict(memory);
             if (after == null) {
-                throw undefined(lineOf(i), new Program(memory.setup(), checked).then(List.of(call)));
+                throw undefinedCallError(lineOf(i), new Program(memory.setup(), checked).then(List.of(call)));
             }
             checked.add(expecting);
             memory = after;
@@ -121,7 +138,7 @@ final class CaseBuilder {
     }
 
     /** A process for the placeholder of an {@code any} line, since A may have exited. */
-    private int firstProcess(Memory memory, int index) {
+    private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
                 .findFirst()
@@ -147,10 +164,10 @@ final class CaseBuilder {
     }
 
     /**
-     * The error for an undefined last call. It suggests arguments of that call, of an earlier one or of the setup that
-     * make it defined.
+     * Builds the error for a program whose last call is undefined. As a remedy, it suggests each single argument that
+     * would make the program defined: of that call, of an earlier one, or of the setup.
      */
-    private BadInput undefined(LitmusWord line, Program written) {
+    private BadInput undefinedCallError(LitmusWord line, Program written) {
         Program program = Variant.inSequence(written);
         int last = program.calls().size() - 1;
         List<String> remedies = new ArrayList<>();
@@ -171,8 +188,10 @@ final class CaseBuilder {
     }
 
     /**
-     * For each argument of a call, the first value that makes the program around the call defined, as
-     * {@code name=value}.
+     * Tries each named value of each argument of a call. Returns {@code name=value} for each argument that has a value
+     * with which the program is defined.
+     *
+     * @param programWith puts an edited call into the program
      */
     private static List<String> definingArguments(Call call, Function<Call, Program> programWith) {
         List<String> arguments = new ArrayList<>();
@@ -217,13 +236,16 @@ final class CaseBuilder {
         }
     }
 
-    /** The index of the call in which an argument is {@code *}, or {@link Litmus#NO_CALL}. */
-    private int sweptCall(Arg arg) {
-        int found = Litmus.NO_CALL;
+    /**
+     * The index of the call in which an argument is {@code *}, or {@link Program#NO_CALL}. Such an argument is swept:
+     * the case runs with many values of it.
+     */
+    private int indexOfSweptCall(Arg arg) {
+        int found = Program.NO_CALL;
         for (int i = 0; i < callLines.size(); i++) {
             for (LitmusWord word : callLines.get(i)) {
-                if (substituted(word).equals(arg.text() + "=*")) {
-                    if (found != Litmus.NO_CALL) {
+                if (withVariablesReplaced(word).equals(arg.text() + "=*")) {
+                    if (found != Program.NO_CALL) {
                         throw word.mistake("only one call may have " + word.text());
                     }
                     found = i;
@@ -235,24 +257,25 @@ final class CaseBuilder {
 
     /** Parses a call word by word, so that a mistake has its column. */
     private Call parseCall(List<LitmusWord> words) {
-        String name = substituted(words.get(0));
+        String name = withVariablesReplaced(words.get(0));
         if (!CALL_NAMES.contains(name)) {
             throw BadInput.unknown(words.get(0).place(), name, "a call", CALL_NAMES, "linux list calls");
         }
         StringBuilder text = new StringBuilder(name);
         for (LitmusWord word : words.subList(1, words.size())) {
-            String argument = word.parse(() -> computed(substituted(word)));
+            String argument = word.parse(() -> withComputedSize(withVariablesReplaced(word)));
+            // A swept argument is parsed as 1. Each run sets its real value.
             text.append(" " + argument.replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
             word.parse(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
-        // A search samples three pages, but a claim is about every page, and may be about its folio order.
+        // By default observe reports only three pages. A claim needs every page, and perhaps its folio order.
         boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
         return wouldSample ? call.with(Arg.VIEW, "each") : call;
     }
 
     /** An argument with a number in place of a size such as {@code 2*cont}. */
-    private String computed(String argument) {
+    private String withComputedSize(String argument) {
         String name = argument.substring(0, argument.indexOf('=') + 1);
         String value = argument.substring(name.length());
         return name
@@ -263,7 +286,7 @@ final class CaseBuilder {
                 };
     }
 
-    private String substituted(LitmusWord word) {
+    private String withVariablesReplaced(LitmusWord word) {
         return VARIABLE.matcher(word.text()).replaceAll(found -> {
             String variable = found.group().substring(1);
             String value = values.get(variable);

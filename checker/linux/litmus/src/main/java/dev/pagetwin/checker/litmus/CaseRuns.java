@@ -7,11 +7,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The outcomes that one case has had on one kernel or design. */
+/**
+ * Counts the runs of one case of a litmus test on one kernel or design, by their outcome ({@link Answer}). It also
+ * counts the runs that have failed a check, and so have no outcome.
+ */
 public final class CaseRuns {
     /**
-     * The runs that have one outcome, with the variant and program of the first.
+     * The runs that have one outcome.
      *
+     * @param variant how the first of them was run
+     * @param program the program of the first of them
      * @param release the only release for which the model has the outcome, such as {@code 6.12}; otherwise empty
      */
     public record Tally(Variant variant, Program program, long count, String release) {
@@ -19,7 +24,7 @@ public final class CaseRuns {
             return new Tally(variant, program, count + later.count, release.equals(later.release) ? release : "");
         }
 
-        /** The swept delay of the first run. */
+        /** The value of {@code delay=*} in the first run. */
         public int delay() {
             return program.calls().get(variant.preempted()).get(Arg.DELAY);
         }
@@ -41,7 +46,7 @@ public final class CaseRuns {
         tallies.merge(outcome, runs, Tally::plus);
     }
 
-    /** See {@link Tally#release}. Empty too if no run has the outcome. */
+    /** The only release on which the model has an outcome. Empty if all releases have it, or no run has. */
     String releaseOf(Answer outcome) {
         Tally tally = tallies.get(outcome);
         return tally == null ? "" : tally.release;
@@ -55,8 +60,9 @@ public final class CaseRuns {
     }
 
     /**
-     * Adds runs that have failed. {@code reason} is for the table, and is empty for a kernel, whose failures may be
-     * private.
+     * Adds runs that have failed a check.
+     *
+     * @param reason shown in the table. It is empty for a kernel, since a kernel's failure may be a security bug
      */
     public void addFailures(String reason, long count) {
         failure = reason;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Output;
 import java.util.Collection;
 import java.util.List;
@@ -12,9 +13,14 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An assertion about the outcomes of a litmus test.
+ * An assertion about the outcomes of a litmus test, such as {@code require n=1 5:tag=3 5:!cont}. That line says: in the
+ * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit.
+ *
+ * <p>{@code require} is the {@link Kind}, {@code n=1} is a limit, and the other two words are {@link Term}s.
+ * {@link ClaimCheck} checks a claim against all cases of a test.
  *
  * @param line the claim's line in the file, from 1
+ * @param text the line as it was written
  * @param limits for each variable that the claim names, the values to which it is limited
  * @param terms an outcome matches if all of these do
  */
@@ -26,7 +32,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         /** Every outcome matches, on every page. */
         REQUIRE,
         /**
-         * As {@link #REQUIRE}, for the state that a question is about. A case that misses this state is inconclusive.
+         * Like {@link #REQUIRE}, but it states the situation that the test wants to reach. A case that breaks it has
+         * not reached that situation, and is inconclusive instead of failed.
          */
         ASSUME,
         /** Some outcome matches, on some page. */
@@ -80,10 +87,12 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * Says that a fact has a relation to one of some values or, if {@code negated}, to none of them.
+     * One comparison of a fact, such as {@code 5:tag=1,2}. It holds if the fact has the relation to one of the values
+     * or, if {@code negated}, to none of them.
      *
-     * @param values for each case that the claim covers, by the values of its variables
-     * @param other a fact whose value on the same page takes the place of the values, or null
+     * @param values the values to compare with. They may depend on variables, so they are keyed by each case's
+     *     assignment of the variables
+     * @param other a fact to compare with in place of the values, as in {@code 5:tag=3:tag}; or null
      */
     public record Term(
             Fact fact,
@@ -113,15 +122,18 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         return terms.stream().flatMap(term -> term.facts().stream()).toList();
     }
 
-    /** Whether all facts of the claim were read. */
+    /** Whether no fact of the claim is unknown in these outcomes. */
     boolean isKnownIn(Collection<Answer> outcomes) {
         return facts().stream().noneMatch(fact -> fact.isUnknownIn(outcomes));
     }
 
-    /** Whether the claim is about a case. After some choices of {@code any}, a call that it names is not made. */
+    /**
+     * Whether the claim applies to a case: the case is within the claim's limits, and makes each call that the claim
+     * names. After some choices of {@code any}, a call is dropped.
+     */
     public boolean covers(Litmus.Case testCase) {
         return testCase.isWithin(limits)
-                && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Litmus.NO_CALL);
+                && facts().stream().allMatch(fact -> testCase.choice().placeOf(fact.call()) != Program.NO_CALL);
     }
 
     /** Whether the claim holds for a case that has these outcomes. */

@@ -11,13 +11,19 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks one claim of a litmus test. A case that breaks the claim on the base too is not blamed on the patch.
+ * Checks one {@link Claim} of a litmus test against the outcomes of all its cases. The outcomes come from the tested
+ * kernel or design and, if a patch is tested, from the unpatched base. A case that breaks the claim on the base too is
+ * not blamed on the patch.
+ *
+ * <p>A <em>family</em> is a set of cases that differ only in their choice of calls for {@code any}. An {@code exists}
+ * claim needs just one <em>witness</em> in each family: a case with a run that matches it. The cases that no witness
+ * has settled are <em>open</em>.
  *
  * @param namesCases whether a message says for which values the claim does not hold
  */
 public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     /**
-     * The claims of a table's test that do not hold, or cannot be judged.
+     * Returns the claims of a table's test that do not hold, or cannot be judged.
      *
      * @param namesCases false for a test with a possible security bug, since naming the other cases would give its case
      *     away
@@ -33,7 +39,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return unmet;
     }
 
-    /** A statement for each {@code exists} that a run bears out. Each names a case, as the table does. */
+    /** For each {@code exists} claim that holds, a sentence that describes its shortest witness. */
     public static List<String> witnessesIn(OutcomeTable<?> table) {
         List<String> statements = new ArrayList<>();
         for (Claim claim : table.test().claims()) {
@@ -46,14 +52,16 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return statements;
     }
 
-    /** Returns null if the claim holds. */
+    /**
+     * Returns null if the claim holds. It must not be broken, its facts must be known, and all runs must be complete.
+     */
     private @Nullable UnmetClaim check(Column tested, @Nullable Column base) {
         if (coveredCases().isEmpty()) {
             return unjudged(Cause.CASES_SKIPPED, "is about cases that were skipped");
         }
         List<Litmus.Case> broken = breakingCases(tested);
         if (!broken.isEmpty()) {
-            return base == null ? failsUnlessLeftOut(broken, tested) : blame(broken, tested, base);
+            return base == null ? failsUnlessLeftOut(broken, tested) : compareWithBase(broken, tested, base);
         }
         for (Fact fact : claim.facts()) {
             List<Litmus.Case> unknown = openCases(tested).stream()
@@ -69,6 +77,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return null;
     }
 
+    /** Explains why a fact that the claim needs is unknown in some cases. */
     private UnmetClaim unknownFact(Fact fact, List<Litmus.Case> cases, Column tested) {
         if (!tested.isModel()) {
             return unjudged(Cause.FACT_UNKNOWN, "cannot be judged: the kernel reports no " + fact.name());
@@ -89,19 +98,22 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                         + (values.isEmpty() ? "" : " for " + values));
     }
 
-    /** A call that {@code any} has left out may be the witness of an {@code exists}. */
+    /**
+     * The result for broken cases when there is no base. An {@code exists} is not certain to be broken in a family in
+     * which some choices of {@code any} could not run, since one of those may be its witness.
+     */
     private UnmetClaim failsUnlessLeftOut(List<Litmus.Case> broken, Column tested) {
         List<Litmus.Case> certain = broken.stream()
                 .filter(testCase ->
                         claim.kind() != Claim.Kind.EXISTS || !test.partial().contains(testCase.values()))
                 .toList();
         return certain.isEmpty()
-                ? doesNotHold(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
-                : fails(certain, tested, aboutReleases(certain, tested));
+                ? notHolding(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
+                : brokenIn(certain, tested, releaseRemark(certain, tested));
     }
 
-    /** Says so if the model breaks a claim in these cases only with the policy of one release. */
-    private String aboutReleases(List<Litmus.Case> broken, Column tested) {
+    /** A remark for the message if the model breaks the claim only as one release of Linux. Otherwise empty. */
+    private String releaseRemark(List<Litmus.Case> broken, Column tested) {
         List<String> holding = new ArrayList<>(tested.releases());
         for (Litmus.Case testCase : broken) {
             holding.removeIf(release -> {
@@ -117,31 +129,38 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", holding);
     }
 
-    private UnmetClaim blame(List<Litmus.Case> broken, Column tested, Column base) {
+    /** The result for broken cases when there is a base. Only the cases that the base does not break count. */
+    private UnmetClaim compareWithBase(List<Litmus.Case> broken, Column tested, Column base) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
-            return doesNotHold(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", null);
+            return notHolding(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", null);
         }
         boolean holdsOnBase = onlyWithPatch.stream().allMatch(testCase -> isShownToHold(testCase, base));
-        return fails(onlyWithPatch, tested, holdsOnBase ? "; it does on the base" : "");
+        return brokenIn(onlyWithPatch, tested, holdsOnBase ? "; it does on the base" : "");
     }
 
-    /** The result for cases that count against the tested kernel, explained by the first run that breaks the claim. */
-    private UnmetClaim fails(List<Litmus.Case> cases, Column tested, String aboutBase) {
+    /**
+     * The result for cases that count against the tested kernel. It includes the first run that breaks the claim, if a
+     * single run can.
+     */
+    private UnmetClaim brokenIn(List<Litmus.Case> cases, Column tested, String remark) {
 
         Litmus.Case first = cases.get(0);
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
             List<Answer> outcome = List.of(runs.getKey());
             if (claim.kind() != Claim.Kind.ASSUME && claim.isKnownIn(outcome) && !claim.holds(first, outcome)) {
-                return doesNotHold(Cause.BROKEN, cases, aboutBase, breakingRun(first, runs.getValue()));
+                return notHolding(Cause.BROKEN, cases, remark, breakingRun(first, runs.getValue()));
             }
         }
-        return doesNotHold(Cause.BROKEN, cases, aboutBase, null);
+        return notHolding(Cause.BROKEN, cases, remark, null);
     }
 
-    /** A run fails at the last call that the claim names. A sweep may have moved that call. */
+    /**
+     * Describes a run that breaks the claim. It counts as failing at the last call that the claim names, whose number
+     * in the run's program may differ from that in the file.
+     */
     private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
         int call = claim.facts().stream()
                 .mapToInt(fact -> run.variant().numbers().get(testCase.choice().placeOf(fact.call())))
@@ -156,7 +175,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
     }
 
-    private UnmetClaim doesNotHold(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
+    private UnmetClaim notHolding(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
         String values = "";
         if (namesCases) {
             values = needsOneWitness() ? test.describeValues(cases) : test.describe(cases);
@@ -174,14 +193,14 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * Whether one case settles the claim for its whole family. With {@code any}, an assumption only selects among the
-     * choices.
+     * Whether one witness settles the claim for its whole family. That holds for {@code exists}. With {@code any} it
+     * also holds for {@code assume}, which then only selects the choices of interest.
      */
     private boolean needsOneWitness() {
         return claim.kind() == Claim.Kind.EXISTS || claim.kind() == Claim.Kind.ASSUME && test.hasAny();
     }
 
-    /** The outcomes that have all facts of the claim. One of these can settle it, whatever the others are. */
+    /** The outcomes of a case in which all facts of the claim are known. */
     private List<Answer> knownOutcomes(Litmus.Case testCase, Column column) {
         return column.runsOf(testCase).outcomes().stream()
                 .filter(outcome -> claim.isKnownIn(List.of(outcome)))
@@ -231,13 +250,14 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return null;
     }
 
+    /**
+     * The open cases that break the claim. An {@code exists} counts as broken only in a family whose runs are all
+     * complete and known.
+     */
     private List<Litmus.Case> breakingCases(Column column) {
         List<Litmus.Case> breaking = new ArrayList<>();
         for (List<Litmus.Case> family : Litmus.families(openCases(column))) {
-            boolean mayHideWitness = claim.kind() == Claim.Kind.EXISTS
-                    && !family.stream()
-                            .allMatch(testCase -> column.isComplete(testCase)
-                                    && claim.isKnownIn(column.runsOf(testCase).outcomes()));
+            boolean mayHideWitness = claim.kind() == Claim.Kind.EXISTS && !isFullyKnown(family, column);
             if (!mayHideWitness) {
                 family.stream().filter(testCase -> breaks(testCase, column)).forEach(breaking::add);
             }
@@ -245,6 +265,11 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return breaking;
     }
 
+    private boolean isFullyKnown(List<Litmus.Case> family, Column column) {
+        return family.stream().allMatch(testCase -> column.isComplete(testCase) && claim.isKnownIn(column.runsOf(testCase).outcomes()));
+    }
+
+    /** Whether a case breaks the claim. A case that misses the test's assumptions can only break an assumption. */
     private boolean breaks(Litmus.Case testCase, Column column) {
         List<Answer> outcomes = column.runsOf(testCase).outcomes();
         if (claim.holds(testCase, knownOutcomes(testCase, column))) {

@@ -14,12 +14,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses the claims of a litmus test. A term that could never match would make a claim pass, so facts and values are
- * checked.
+ * Parses the {@link Claim}s and {@code show} lines of a litmus test, once its cases are built. A claim such as
+ * {@code forbid n=1..3 5:tag=0} has limits on variables ({@code n=1..3}) and terms ({@code 5:tag=0}).
+ *
+ * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that each call has
+ * the fact that a term names, and that the fact can have the value.
  *
  * @param variables the values of each variable
  * @param labels the name of each call
  * @param anyLines the indexes of the calls that are {@code any}
+ * @param cases the test's cases, before {@code any} is expanded
+ * @param sizes computes sizes such as {@code 2*cont}
  */
 record ClaimParser(
         Map<String, List<String>> variables,
@@ -27,6 +32,9 @@ record ClaimParser(
         Set<Integer> anyLines,
         List<Litmus.Case> cases,
         Sizes sizes) {
+    /**
+     * A term: {@code CALL:FACT}, {@code CALL:!FACT}, or either with a relation and values, as in {@code 5:faults<=2}.
+     */
     private static final Pattern TERM =
             Pattern.compile("(?<call>\\w+):(?<not>!)?(?<fact>[\\w.-]+)((?<relation>=|[<>]=?)(?<values>.+))?");
 
@@ -46,11 +54,12 @@ record ClaimParser(
         List<Litmus.Case> covered =
                 cases.stream().filter(testCase -> testCase.isWithin(limits)).toList();
         List<Claim.Term> terms =
-                termWords.stream().map(word -> term(word, covered)).toList();
+                termWords.stream().map(word -> parseTerm(word, covered)).toList();
         LitmusWord line = LitmusWord.join(words);
         return new Claim(line.line(), line.text(), kind, limits, terms);
     }
 
+    /** Parses a word such as {@code n=1..3}, which limits the claim to some values of a variable. */
     private void addLimit(LitmusWord word, Map<String, List<String>> limits) {
         String[] sides = word.text().split("=", 2);
         String variable = sides[0];
@@ -60,7 +69,7 @@ record ClaimParser(
         }
         List<String> chosen = new ArrayList<>();
         for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
-            // The for line's range has turned its sizes into numbers.
+            // A range in the for line was expanded to numbers, so a size such as cont may have to match as a number.
             String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
             word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
             chosen.add(spelling);
@@ -77,7 +86,8 @@ record ClaimParser(
                 .toList();
     }
 
-    private Claim.Term term(LitmusWord word, List<Litmus.Case> covered) {
+    /** Parses a term. Its values may contain variables, so they are computed for each covered case. */
+    private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> covered) {
         Matcher parts = TERM.matcher(word.text());
         word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
         Fact fact = fact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
@@ -90,18 +100,18 @@ record ClaimParser(
         if (operand.contains(":")) {
             return new Claim.Term(fact, negated, relation, Map.of(), comparedFact(word, fact, operand, covered));
         }
-        Map<String, List<String>> parsed = new HashMap<>();
+        Map<String, List<String>> valuesByText = new HashMap<>();
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
         for (Litmus.Case testCase : covered) {
             byCase.put(
                     testCase.values(),
-                    parsed.computeIfAbsent(
-                            substituted(word, operand, testCase), text -> values(word, fact, relation, text)));
+                    valuesByText.computeIfAbsent(
+                            withVariablesReplaced(word, operand, testCase), text -> parseValues(word, fact, relation, text)));
         }
         return new Claim.Term(fact, negated, relation, byCase, null);
     }
 
-    private static String substituted(LitmusWord word, String operand, Litmus.Case testCase) {
+    private static String withVariablesReplaced(LitmusWord word, String operand, Litmus.Case testCase) {
         return CaseBuilder.VARIABLE.matcher(operand).replaceAll(found -> {
             String value = testCase.values().get(found.group().substring(1));
             if (value == null) {
@@ -111,7 +121,7 @@ record ClaimParser(
         });
     }
 
-    private List<String> values(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
+    private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
         List<String> values = word.parse(() ->
                 Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
         if (relation == Claim.Relation.EQUAL) {
@@ -123,6 +133,7 @@ record ClaimParser(
         return values;
     }
 
+    /** Parses the right side of a term that compares two facts, such as {@code 5:tag=3:tag}. */
     private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {
         String[] sides = text.split(":", 2);
         Fact right = fact(word, sides[0], sides[1], covered);
@@ -147,6 +158,7 @@ record ClaimParser(
         return fact;
     }
 
+    /** Throws {@link BadInput} unless the call shows the fact in this program. */
     private static void checkShown(LitmusWord word, Fact fact, Program program) {
         Call call = program.calls().get(fact.call());
         List<String> shown = Answer.names(call);

@@ -26,14 +26,14 @@ public interface Column {
     List<String> releases();
 
     /**
-     * What Linux does where the model has met a limit in some cases, and so does not know a fact. One sentence for each
-     * limit.
+     * Explains why the model does not know a fact in some cases: one sentence for each known difference from Linux that
+     * their runs have met.
      */
     default List<String> limitsHiding(String fact, List<Litmus.Case> cases) {
         return List.of();
     }
 
-    /** Whether no outcome of a test has a known value for the fact with this name, in any call that asks for it. */
+    /** Whether a fact is never known: no outcome has a value for it in any call for which the test asks for it. */
     default boolean lacks(Litmus test, String name) {
         for (Litmus.Case testCase : test.cases()) {
             for (Fact fact : testCase.writtenFacts()) {
@@ -51,7 +51,7 @@ public interface Column {
         return false;
     }
 
-    /** Whether a run has passed the TLB rules only by this exemption. */
+    /** Whether a run has passed the checks of TLB maintenance only thanks to this exemption. */
     default boolean needs(Exemption exemption) {
         return false;
     }

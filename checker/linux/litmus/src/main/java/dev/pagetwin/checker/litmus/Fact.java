@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Something that a call of a litmus test shows, such as its result, the tag that it read, or a bit of a PTE.
+ * Names one thing that a call of a litmus test shows, such as its result, the tag that it read, or a bit of a PTE. A
+ * test writes it as {@code 5:tag}. The fact's values are in an {@link Answer}, which is the outcome of one run.
  *
- * @param call counted from 0
+ * @param call the index of the call, from 0
  */
 public record Fact(int call, String name) {
     /** The values that a fact can have. */
@@ -27,9 +28,10 @@ public record Fact(int call, String name) {
         MEASURE("a number", Answer.NOTHING),
         FLAG(Answer.YES + "," + Answer.NO, Answer.NOTHING);
 
+        /** The possible values, in the syntax of {@link Ranges}. */
         private final String range;
 
-        /** The value that goes without saying. */
+        /** The unremarkable value, which a table does not print if all outcomes have it. */
         private final String usual;
 
         Type(String range, String usual) {
@@ -55,7 +57,7 @@ public record Fact(int call, String name) {
         }
     }
 
-    /** The facts that any of some outcomes has. Those of one call are in the order in which it shows them. */
+    /** All facts that occur in the outcomes. Those of one call are in the order in which it shows them. */
     public static Set<Fact> of(Collection<Answer> outcomes) {
         Set<Fact> facts = new LinkedHashSet<>();
         for (Answer outcome : outcomes) {
@@ -72,7 +74,7 @@ public record Fact(int call, String name) {
         return value.matches("-?\\d{1,18}");
     }
 
-    /** Whether this fact is unknown for a page in one of some outcomes. */
+    /** Whether this fact is unknown for at least one page in at least one of the outcomes. */
     public boolean isUnknownIn(Collection<Answer> outcomes) {
         return outcomes.stream().anyMatch(outcome -> valuesIn(outcome).contains(Answer.UNKNOWN));
     }
@@ -104,6 +106,7 @@ public record Fact(int call, String name) {
         return outcome.calls().get(call).containsKey(name);
     }
 
+    /** The value for one page or granule. A single value stands for all. */
     String valueIn(Answer outcome, int page) {
         List<String> values = valuesIn(outcome);
         return values.get(page % values.size());
@@ -113,7 +116,7 @@ public record Fact(int call, String name) {
         return outcomes.stream().map(this::valuesIn).distinct().count() > 1;
     }
 
-    /** Whether an outcome lacks this fact, or has the value that goes without saying. */
+    /** Whether this fact is not worth printing for an outcome: it is absent or unknown, or has its usual value. */
     public boolean isUsualIn(Answer outcome) {
         return isAlways(Answer.NOTHING, outcome)
                 || isAlways(Answer.UNKNOWN, outcome)

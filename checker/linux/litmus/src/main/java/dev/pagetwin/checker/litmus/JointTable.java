@@ -19,23 +19,26 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * The outcomes of one litmus test on several designs and kernels, none of which is another's base. Their page sizes may
- * differ.
+ * A table with the outcomes of one litmus test on several designs and kernels side by side, one column for each. Unlike
+ * in an {@link OutcomeTable}, no column is the base of another, and their page sizes may differ.
+ *
+ * <p>A design is an implementation that runs on pagetwin's model. A <em>gap</em> is an outcome that a real kernel shows
+ * and the model's reference design does not allow: the model is then wrong or incomplete. The model and the kernels do
+ * not know the same facts, so facts that only some columns know are <em>hidden</em> from the table.
  */
 public final class JointTable {
-    private record Headed(String heading, OutcomeTable<?> table) {}
+    private record HeadedColumn(String heading, OutcomeTable<?> table) {}
 
-    private final List<Headed> columns = new ArrayList<>();
+    private final List<HeadedColumn> columns = new ArrayList<>();
 
     /**
-     * For the key of each case, the outcomes that a kernel shows and the reference forbids, with the facts that set
-     * each apart.
+     * For each case, by its key: the outcomes that are gaps, each with the facts in which it differs from the model.
      */
     private final Map<Object, Map<Answer, Set<Fact>>> gaps = new HashMap<>();
 
     /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
-        columns.add(new Headed(heading, table));
+        columns.add(new HeadedColumn(heading, table));
         columns.sort(Comparator.comparing(column -> !column.table.tested().isModel()));
     }
 
@@ -44,13 +47,13 @@ public final class JointTable {
     }
 
     /**
-     * Marks the outcomes of the kernels so far that the model forbids for their releases. Only kernels with its
-     * {@code pageSize} are held to it.
+     * Finds the gaps. Call it when the kernels' columns have been added, and before those of the designs.
      *
+     * @param pageSize the model's page size. Kernels with another one are not compared
      * @param allowed all outcomes of a case on the reference, for a release; empty if those are not known
      */
     public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<Answer>> allowed) {
-        for (Headed column : columns) {
+        for (HeadedColumn column : columns) {
             if (column.table.test().pageSize() != pageSize) {
                 continue;
             }
@@ -137,7 +140,7 @@ public final class JointTable {
                         .toList());
         Map<OutcomeTable.Row, List<Litmus.Case>> rows =
                 OutcomeTable.rows(test, shownRuns, (testCase, outcome) -> side(testCase, outcome, hidden));
-        return new OutcomeText(test, columns.stream().map(Headed::heading).toList(), shownRuns, rows);
+        return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);
     }
 
     private Set<Fact> gapFacts() {
@@ -146,19 +149,23 @@ public final class JointTable {
         return facts;
     }
 
+    /** The remark that a row of the table gets. */
     private OutcomeTable.Side side(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         boolean isGap = gaps.getOrDefault(testCase.key(), Map.of()).keySet().stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
         if (isGap) {
             return OutcomeTable.Side.GAP;
         }
-        return hasDesign() && agreesWithAnotherRow(testCase, shown, hidden)
+        return hasDesign() && isPartlyKnownMatch(testCase, shown, hidden)
                 ? OutcomeTable.Side.PARTLY_KNOWN
                 : OutcomeTable.Side.EITHER;
     }
 
-    /** Such a row has a 0 in some column, and yet does not count as a difference. */
-    private boolean agreesWithAnotherRow(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
+    /**
+     * Whether an outcome has unknown facts, and a column that lacks it has an outcome that agrees in all known facts.
+     * The row then has a count of 0 in that column, but is not a difference.
+     */
+    private boolean isPartlyKnownMatch(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         return testCase.writtenFacts().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)))
                 && runsOf(testCase).stream()
                         .map(runs -> runs.without(hidden).outcomes())
@@ -167,35 +174,39 @@ public final class JointTable {
     }
 
     /**
-     * Beside a design, the facts that only some outcomes of a case know, and that would split its rows. The facts that
-     * the test names stay, and so do those of a gap.
+     * The facts to leave out of a table that has a design: those that only some outcomes of a case know, and that would
+     * split its rows for no reason. The facts that the test names are never hidden, nor are those of a gap.
      */
     private Set<Fact> hiddenFacts(Litmus test) {
         if (!hasDesign()) {
             return Set.of();
         }
-        Set<Fact> unshared = new LinkedHashSet<>();
+        Set<Fact> hidden = new LinkedHashSet<>();
         for (Litmus.Case testCase : test.cases()) {
             List<Answer> outcomes = outcomesOf(testCase);
             for (Fact fact : Fact.of(outcomes)) {
                 if (!outcomes.stream().allMatch(fact::isIn)
                         || fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes)) {
-                    unshared.add(fact);
+                    hidden.add(fact);
                 }
             }
         }
-        test.cases().forEach(testCase -> testCase.writtenFacts().forEach(unshared::remove));
-        unshared.removeAll(gapFacts());
-        return unshared;
+        test.cases().forEach(testCase -> testCase.writtenFacts().forEach(hidden::remove));
+        hidden.removeAll(gapFacts());
+        return hidden;
     }
 
+    /** Whether any column is a design. Designs are sorted first. */
     private boolean hasDesign() {
         return columns.get(0).table.tested().isModel();
     }
 
-    /** The failure of a design is an answer too. A kernel's may have ended its sweep. */
+    /**
+     * Whether every column has a complete answer for a case. A design's failure counts as an answer. A kernel's does
+     * not, since it may have ended the case's runs early.
+     */
     private boolean isAnsweredByAll(Litmus.Case testCase) {
-        for (Headed headed : columns) {
+        for (HeadedColumn headed : columns) {
             Column column = headed.table.tested();
             CaseRuns runs = column.runsOf(testCase);
             boolean designFailed = column.isModel() && runs.failed() > 0;
@@ -207,11 +218,11 @@ public final class JointTable {
         return true;
     }
 
-    /** The {@code hidden} facts do not count, since the table could not show such a difference. */
+    /** Whether two columns have different outcomes or failures for a case. The hidden facts do not count. */
     private boolean differs(Litmus.Case testCase, Set<Fact> hidden) {
-        for (Headed first : columns) {
-            for (Headed second : columns) {
-                if (hasOutcomeBeyond(testCase, first.table.tested(), second.table.tested(), hidden)) {
+        for (HeadedColumn first : columns) {
+            for (HeadedColumn second : columns) {
+                if (hasOutcomeMissingFrom(testCase, first.table.tested(), second.table.tested(), hidden)) {
                     return true;
                 }
             }
@@ -219,18 +230,22 @@ public final class JointTable {
         return runsOf(testCase).stream().map(CaseRuns::failure).distinct().count() > 1;
     }
 
-    private boolean hasOutcomeBeyond(Litmus.Case testCase, Column column, Column other, Set<Fact> hidden) {
-        for (Answer outcome : outcomesBeside(testCase, column, other)) {
+    /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
+    private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other, Set<Fact> hidden) {
+        for (Answer outcome : comparableOutcomes(testCase, column, other)) {
             Predicate<Answer> same = hasDesign() ? outcome.without(hidden)::agreesWith : outcome::equals;
-            if (outcomesBeside(testCase, other, column).stream().noneMatch(same)) {
+            if (comparableOutcomes(testCase, other, column).stream().noneMatch(same)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** The outcomes of a column. Beside a kernel whose release it follows, a design has only those of that release. */
-    private static List<Answer> outcomesBeside(Litmus.Case testCase, Column column, Column other) {
+    /**
+     * The outcomes of {@code column} that are compared with {@code other}. If {@code other} is a kernel whose release
+     * the model follows, only the outcomes of that release count.
+     */
+    private static List<Answer> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
         String release = other.releases().get(0);
         CaseRuns runs = column.runsOf(testCase);
         return !other.isModel() && column.releases().contains(release) ? runs.outcomesOn(release) : runs.outcomes();
@@ -251,7 +266,7 @@ public final class JointTable {
     /** The test with each case that any of the columns has run. */
     public Litmus test() {
         Map<Object, Litmus.Case> cases = new LinkedHashMap<>();
-        for (Headed column : columns) {
+        for (HeadedColumn column : columns) {
             column.table.test().cases().forEach(testCase -> cases.putIfAbsent(testCase.key(), testCase));
         }
         return columns.get(0).table.test().withCases(List.copyOf(cases.values()));

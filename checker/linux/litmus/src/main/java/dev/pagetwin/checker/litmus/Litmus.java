@@ -19,7 +19,22 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A litmus test: a question to a design or a kernel, as a program with ranges.
+ * A parsed litmus test: a short program of system calls and memory accesses, which asks what a design or a kernel does.
+ * For example:
+ *
+ * <pre>
+ * # Do tags survive swap?
+ * for n in 1..3
+ * mmap mte=yes
+ * stg tag=$n
+ * madvise.pageout
+ * ldg
+ * require 4:tag=$n
+ * </pre>
+ *
+ * <p>The test has a {@link Case} for each combination of the variables' values. A line {@code any} stands for an
+ * arbitrary call, and multiplies the cases by the choices for it. The cases that differ only in that choice are a
+ * <em>family</em>.
  *
  * @param name the name of the test's file
  * @param text the contents of that file
@@ -28,7 +43,8 @@ import java.util.stream.Collectors;
  * @param labels the name of each call, by default its number
  * @param calls the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
- * @param partial the values of the families in which a choice of {@code any} cannot run
+ * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
+ * @param partial the families in which some choice of {@code any} cannot run, each given by the values of its variables
  */
 public record Litmus(
         String name,
@@ -42,19 +58,23 @@ public record Litmus(
         Set<Map<String, String>> partial) {
     public static final String EXTENSION = ".litmus";
 
-    static final int MAX_CASES = 10_000;
+    static final int MAX_CASES = Ranges.MAX_VALUES;
 
+    /** Matches a {@code setup} line that has {@code swap=} outside a comment. */
     private static final Pattern NAMES_SWAP = Pattern.compile("(?m)^\\s*setup\\s[^#\\n]*\\bswap=");
 
-    /** Stands for a call's index where there is no such call. */
-    public static final int NO_CALL = -1;
+    
 
     /**
-     * The program for one combination of values.
+     * One concrete program of a test.
      *
      * @param values the value of each variable, in the order of the file
-     * @param injected the index from 0 of the call with {@code fail-nth=*}, or -1
-     * @param preempted the index from 0 of the call with {@code delay=*}, or -1
+     * @param injected the index of the call with {@code fail-nth=*}, whose allocations are failed in turn; or
+     *     {@link Program#NO_CALL}
+     * @param preempted the index of the call with {@code delay=*}, which is preempted at each point in turn; or
+     *     {@link Program#NO_CALL}
+     * @param facts the facts that the test asks for
+     * @param choice the calls that stand for the {@code any} lines
      */
     public record Case(
             Map<String, String> values,
@@ -68,13 +88,15 @@ public record Litmus(
             this(values, program, injected, preempted, facts, AnyChoice.NONE);
         }
 
-        /** The program without the last reads of all pages, which {@code any} adds. */
+        /**
+         * The program without the final reads of all pages, which are appended to each case of a test with {@code any}.
+         */
         public Program withoutReadBack() {
-            int written = (int)
-                    choice.places().stream().filter(place -> place != NO_CALL).count();
-            return choice.places().isEmpty()
-                    ? program
-                    : program.first(written + choice.calls().size());
+            if (choice.places().isEmpty()) {
+                return program;
+            }
+            long writtenCalls = choice.places().stream().filter(place -> place != Program.NO_CALL).count();
+            return program.first((int) writtenCalls + choice.calls().size());
         }
 
         /** Identifies the case within its test, with any page size. */
@@ -99,7 +121,8 @@ public record Litmus(
         }
 
         /**
-         * Whether the case can be compared between kernels. A fixed delay or fail-nth hits another place in each build.
+         * Whether the case can be compared between two kernels. That is not so with a fixed delay or a fixed
+         * {@code fail-nth}, which hit another place in each build.
          */
         public boolean comparable() {
             for (int i = 0; i < program.calls().size(); i++) {
@@ -114,7 +137,7 @@ public record Litmus(
             return true;
         }
 
-        /** Whether each of some variables has one of its given values. */
+        /** Whether each variable of {@code limits} has one of the values listed for it. */
         boolean isWithin(Map<String, List<String>> limits) {
             return limits.entrySet().stream()
                     .allMatch(limit -> limit.getValue().contains(values.getOrDefault(limit.getKey(), "")));
@@ -160,7 +183,8 @@ public record Litmus(
     }
 
     /**
-     * Whether the {@code setup} line names a swap device. A program does not tell {@code swap=zram} from the default.
+     * Whether the {@code setup} line names a swap device. This looks at the text, since the parsed program does not
+     * tell {@code swap=zram} from the default.
      */
     public boolean namesSwap() {
         return NAMES_SWAP.matcher(text).find();
@@ -168,7 +192,7 @@ public record Litmus(
 
     /** Whether a call has {@code delay=*}. */
     public boolean sweepsDelay() {
-        return cases.stream().anyMatch(testCase -> testCase.preempted != NO_CALL);
+        return cases.stream().anyMatch(testCase -> testCase.preempted != Program.NO_CALL);
     }
 
     /** Whether the test has a line {@code any}. */

@@ -11,9 +11,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Reads one litmus test. Every case is built, so that each mistake shows before a kernel is built. */
+/**
+ * Parses the text of one litmus test into a {@link Litmus}. Use a new parser for each text.
+ *
+ * <ol>
+ *   <li>The lines are sorted by their first word: variables, setup, calls, claims and {@code show} lines.
+ *   <li>A {@link CaseBuilder} builds the case for each combination of the variables' values. So every mistake shows at
+ *       once, before any kernel is built.
+ *   <li>{@link ClaimParser} parses the claims against those cases.
+ *   <li>{@link AnyExpander} expands the {@code any} lines.
+ * </ol>
+ */
 final class LitmusParser {
-    /** Half of what a kernel's executor takes, which leaves room for the calls that a sweep adds. */
+    /**
+     * Half of the calls that a program on a real kernel may have. That leaves room for those that a sweep of delays
+     * adds.
+     */
     private static final int MAX_CALLS = 2048;
 
     /** The index of the values among the words of {@code for NAME in VALUES}. */
@@ -24,13 +37,15 @@ final class LitmusParser {
     private final String name;
     private final Sizes sizes;
     private final Map<String, List<String>> variables = new LinkedHashMap<>();
-    private final List<LitmusWord> declarations = new ArrayList<>();
+    private final List<LitmusWord> variableWords = new ArrayList<>();
     private final List<String> labels = new ArrayList<>();
     private final List<List<LitmusWord>> calls = new ArrayList<>();
     private final List<ClaimLine> claimLines = new ArrayList<>();
     private final List<LitmusWord> shownWords = new ArrayList<>();
     private final Map<Integer, AnyExpander.AnyLine> anyLines = new HashMap<>();
     private List<LitmusWord> setup = List.of();
+
+    /** Every assignment of values to the variables so far. */
     private List<Map<String, String>> combinations = List.of(Map.of());
 
     LitmusParser(String name, Sizes sizes) {
@@ -60,8 +75,8 @@ final class LitmusParser {
         List<Fact> shown = shownWords.stream()
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
-        List<Litmus.Case> asking = cases.stream()
-                .map(testCase -> testCase.withFacts(NamedFacts.of(testCase, shown, claims)))
+        List<Litmus.Case> casesWithFacts = cases.stream()
+                .map(testCase -> testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimedFacts(testCase, claims))))
                 .toList();
         return new Litmus(
                 name,
@@ -70,9 +85,14 @@ final class LitmusParser {
                 question(lines),
                 labels,
                 callTexts,
-                anyLines.isEmpty() ? asking : AnyExpander.expand(asking, anyLines),
+                anyLines.isEmpty() ? casesWithFacts : AnyExpander.expand(casesWithFacts, anyLines),
                 claims,
                 Set.of());
+    }
+
+    /** The facts of the claims that apply to a case. */
+    private static List<Fact> claimedFacts(Litmus.Case testCase, List<Claim> claims) {
+        return claims.stream().filter(claim -> claim.covers(testCase)).flatMap(claim -> claim.facts().stream()).toList();
     }
 
     /** The first paragraph of the comment at the top of the file. */
@@ -104,6 +124,7 @@ final class LitmusParser {
         }
     }
 
+    /** Adds a call. A label such as {@code 5} or {@code a:} may come before it. */
     private void addCall(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
         first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
@@ -131,6 +152,7 @@ final class LitmusParser {
         calls.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
     }
 
+    /** Adds a line {@code for NAME in VALUES}. */
     private void addVariable(List<LitmusWord> words) {
         LitmusWord variable = LitmusWord.at(words, 1);
         variable.expect(
@@ -142,18 +164,14 @@ final class LitmusParser {
         LitmusWord list = words.size() > FOR_VALUES
                 ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
                 : LitmusWord.at(words, FOR_VALUES);
-        List<String> values =
-                list
-                        .parse(() -> Ranges.expand(
-                                sizes.withNumericRanges(list.text().replace(", ", ","))))
-                        .stream()
-                        .distinct()
-                        .toList();
+        String compactList = list.text().replace(", ", ",");
+        List<String> expanded = list.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
+        List<String> values = expanded.stream().distinct().toList();
         list.expect(
                 (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
                 "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
         variables.put(variable.text(), values);
-        declarations.add(variable);
+        variableWords.add(variable);
         multiplyCombinations(variable.text(), values);
     }
 
@@ -177,7 +195,7 @@ final class LitmusParser {
             cases.add(builder.build());
             used.addAll(builder.usedVariables());
         }
-        for (LitmusWord variable : declarations) {
+        for (LitmusWord variable : variableWords) {
             variable.expect(used.contains(variable.text()), "a variable that a call uses, as $" + variable.text());
         }
         return cases;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.ArrayList;
@@ -11,36 +12,33 @@ import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
- * The facts that a litmus test asks for.
+ * The facts that a case of a litmus test asks for by name. An outcome has these in addition to the facts that each call
+ * shows anyway.
  *
  * @param named the facts of its {@code show} lines and claims
- * @param narrowed the calls of {@code observe} that a {@code show} line names, counted from 0. They have only named
- *     facts.
+ * @param narrowed the indexes of the {@code observe} calls that a {@code show} line names. Their outcome is narrowed to
+ *     the named facts
  */
 public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
 
     static final NamedFacts NONE = new NamedFacts(List.of(), List.of());
 
-    static NamedFacts of(Litmus.Case testCase, List<Fact> shown, List<Claim> claims) {
+    static NamedFacts of(Program program, List<Fact> shown, List<Fact> claimed) {
         Set<Fact> named = new LinkedHashSet<>(shown);
-        for (Claim claim : claims) {
-            if (claim.covers(testCase)) {
-                named.addAll(claim.facts());
-            }
-        }
+        named.addAll(claimed);
         List<Integer> narrowed = shown.stream()
                 .map(Fact::call)
-                .filter(call -> testCase.program().calls().get(call).type() == CallType.OBSERVE)
+                .filter(call -> program.calls().get(call).type() == CallType.OBSERVE)
                 .toList();
         return new NamedFacts(List.copyOf(named), narrowed);
     }
 
-    /** These facts, for the program in which {@code any} stands for some calls. */
+    /** Returns these facts with their calls counted as in the program that results from a choice for {@code any}. */
     NamedFacts movedBy(AnyChoice choice) {
         return new NamedFacts(
                 named.stream()
                         .map(fact -> new Fact(choice.placeOf(fact.call()), fact.name()))
-                        .filter(fact -> fact.call() != Litmus.NO_CALL)
+                        .filter(fact -> fact.call() != Program.NO_CALL)
                         .toList(),
                 narrowed.stream().map(choice::placeOf).toList());
     }
@@ -53,8 +51,10 @@ public record NamedFacts(List<Fact> named, List<Integer> narrowed) {
     }
 
     /**
-     * Returns the outcome of a run that has {@code shown} some facts. {@code measures} gives the value of a cost or a
-     * counter.
+     * Returns the outcome of a run as the test wants it: narrowed, and with the named costs and counters added.
+     *
+     * @param shown the facts that the run's calls have shown
+     * @param measures gives the value of a cost or a counter
      */
     public Answer outcomeOf(Answer shown, BiFunction<CallMeasure, Fact, String> measures) {
         List<Map<String, List<String>>> calls = new ArrayList<>();

@@ -17,8 +17,13 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcomes of a litmus test on a design, or on a kernel and its base. Counts and delays differ between
- * equivalent builds, so only the sets of outcomes are compared, case by case.
+ * The outcomes of a litmus test on a design or a kernel, and for a patched kernel also those on its base. The table has
+ * a {@link Column} for each, and a row for each outcome with the number of runs that had it.
+ *
+ * <p>Those numbers differ even between equivalent builds. So a patch is compared with its base only by the set of
+ * outcomes of each case.
+ *
+ * @param base the unpatched kernel, or null
  */
 public record OutcomeTable<C extends Column>(
         Litmus test, C tested, @Nullable C base) {
@@ -41,10 +46,11 @@ public record OutcomeTable<C extends Column>(
     }
 
     /**
-     * One row of the table. For each column, it says whether all cases of the row or none have the outcome, and have
-     * run.
+     * Identifies one row of the table. Cases share a row if they agree in all of these components.
      *
      * @param release the only release for which the designs have the outcome; otherwise empty
+     * @param seenBy for each column, whether it has the outcome
+     * @param runBy for each column, whether it has run the case at all
      */
     record Row(Answer outcome, Side side, String release, List<Boolean> seenBy, List<Boolean> runBy) {}
 
@@ -63,6 +69,12 @@ public record OutcomeTable<C extends Column>(
         return columns().stream().map(column -> column.runsOf(testCase)).toList();
     }
 
+    /**
+     * Groups the outcomes of all cases into rows. {@link JointTable} uses this too.
+     *
+     * @param runsOf gives the runs of a case in each column
+     * @param side gives the remark for an outcome of a case
+     */
     static Map<Row, List<Litmus.Case>> rows(
             Litmus test, Function<Litmus.Case, List<CaseRuns>> runsOf, BiFunction<Litmus.Case, Answer, Side> side) {
         Map<Row, List<Litmus.Case>> rows = new LinkedHashMap<>();
@@ -74,6 +86,7 @@ public record OutcomeTable<C extends Column>(
             for (Answer outcome : outcomes) {
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
+                // A kernel's column gives the empty string, so the maximum is the release that a design names.
                 String release = columns.stream()
                         .map(runs -> runs.releaseOf(outcome))
                         .max(Comparator.naturalOrder())
@@ -141,6 +154,7 @@ public record OutcomeTable<C extends Column>(
         return String.join(", ", parts);
     }
 
+    /** The exemptions from the TLB maintenance rules that the patched kernel needs, and its base does not. */
     private List<Exemption> newExemptions() {
         Column unpatched = base;
         if (unpatched == null || uncompared() > 0) {
@@ -148,7 +162,7 @@ public record OutcomeTable<C extends Column>(
         }
         List<Exemption> exemptions = new ArrayList<>();
         for (Exemption exemption : Exemption.values()) {
-            // Only the kernel under test runs its schedules to the exit of their processes.
+            // DEAD_ASID cannot be compared: only the patched kernel's runs go on until their processes exit.
             if (exemption != Exemption.DEAD_ASID && tested.needs(exemption) && !unpatched.needs(exemption)) {
                 exemptions.add(exemption);
             }

@@ -15,8 +15,11 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prints an {@link OutcomeTable}: the calls with the facts that all outcomes share, and then a row with the other facts
- * for each outcome.
+ * Renders an {@link OutcomeTable} or a {@link JointTable}, as text or as rows for the JSON and HTML reports.
+ *
+ * <p>To keep the rows short, the facts are sorted into two groups. The <em>shared</em> facts have the same value in
+ * every outcome, and are printed once beside their call. The <em>varying</em> facts are printed in the row of each
+ * outcome, after the number of its runs in each column.
  */
 final class OutcomeText {
     private static final int MIN_COLUMN_WIDTH = 8;
@@ -29,6 +32,8 @@ final class OutcomeText {
     private final Function<Litmus.Case, List<CaseRuns>> runsOf;
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
     private final List<Answer> outcomes;
+
+    /** The facts that the test asks for. They are printed even if they have their usual value. */
     private final Set<Fact> named = new HashSet<>();
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
@@ -56,7 +61,7 @@ final class OutcomeText {
         }
     }
 
-    /** The outcomes in which a call has shown something. After some choices of {@code any}, it is not made. */
+    /** The outcomes in which a call was made. After some choices of {@code any}, a call is dropped. */
     private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
         return outcomes.stream()
                 .filter(outcome -> !outcome.calls().get(call).isEmpty())
@@ -82,22 +87,23 @@ final class OutcomeText {
     OutcomeRows forReports() {
         List<OutcomeRows.Row> shown = new ArrayList<>();
         rows.forEach((row, cases) -> shown.add(new OutcomeRows.Row(
-                counts(cases, runs -> runs.count(row.outcome())),
+                countsByColumn(cases, runs -> runs.count(row.outcome())),
                 values(varyingFacts, row.outcome()),
                 text(row, cases))));
         failedRows()
                 .forEach((row, cases) -> shown.add(new OutcomeRows.Row(
-                        counts(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
+                        countsByColumn(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
                         Map.of(),
                         (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
-        Map<String, String> always = new LinkedHashMap<>();
+        Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
-            always.putAll(
+            sharedValues.putAll(
                     values(List.of(fact), outcomesWith(fact.call(), outcomes).get(0)));
         }
-        return new OutcomeRows(headings, always, shown);
+        return new OutcomeRows(headings, sharedValues, shown);
     }
 
+    /** The values that an outcome has for some facts, keyed by {@code CALL:FACT}. */
     private Map<String, String> values(List<Fact> facts, Answer outcome) {
         Map<String, String> values = new LinkedHashMap<>();
         for (Fact fact : facts) {
@@ -108,6 +114,7 @@ final class OutcomeText {
         return values;
     }
 
+    /** The rows for the runs that have failed a check, each with its cases. */
     private Map<FailedRow, List<Litmus.Case>> failedRows() {
         Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
@@ -141,11 +148,12 @@ final class OutcomeText {
         return Wrap.words("  " + test.labels().get(call) + ": ", test.calls().get(call) + facts);
     }
 
+    /** The text of a row: its varying facts, its cases, and any remark. */
     private String text(OutcomeTable.Row row, List<Litmus.Case> cases) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
-        // Without its unknown facts, such a row would have nothing that sets it apart.
-        boolean onlyUnread = varyingFacts.stream().allMatch(fact -> isLeftOut(fact, row.outcome()));
+        // Unknown facts are printed only if the row would otherwise have nothing that sets it apart.
+        boolean wouldBeEmpty = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
             if (row.outcome().calls().get(call).isEmpty()
@@ -154,7 +162,7 @@ final class OutcomeText {
                 continue;
             }
             for (Fact fact : varyingFacts) {
-                if (fact.call() == call && (onlyUnread || !isLeftOut(fact, row.outcome()))) {
+                if (fact.call() == call && (wouldBeEmpty || !isUnknownAndUnasked(fact, row.outcome()))) {
                     facts.add(label + ":" + fact.textIn(row.outcome()));
                 }
             }
@@ -164,12 +172,12 @@ final class OutcomeText {
         return facts + forCases(cases) + release + side;
     }
 
-    private boolean isLeftOut(Fact fact, Answer outcome) {
+    private boolean isUnknownAndUnasked(Fact fact, Answer outcome) {
         return !named.contains(fact) && fact.isUnreadIn(outcome);
     }
 
     /** The sum of a count over some cases, in each column. It is null for a column that has run none of them. */
-    private List<@Nullable Long> counts(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
+    private List<@Nullable Long> countsByColumn(List<Litmus.Case> cases, ToLongFunction<CaseRuns> count) {
         List<@Nullable Long> sums = new ArrayList<>();
         for (int column = 0; column < headings.size(); column++) {
             long sum = 0;
@@ -184,6 +192,7 @@ final class OutcomeText {
         return sums;
     }
 
+    /** Right-aligns each cell under its heading. */
     private String aligned(List<String> cells) {
         StringBuilder line = new StringBuilder();
         for (int i = 0; i < cells.size(); i++) {
@@ -193,6 +202,7 @@ final class OutcomeText {
         return line + "  ";
     }
 
+    /** Names the cases of a row. Empty if the row applies to all of them. */
     private String forCases(List<Litmus.Case> cases) {
         return test.hasAny() || cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
     }

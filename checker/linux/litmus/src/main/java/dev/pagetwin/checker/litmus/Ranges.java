@@ -9,12 +9,17 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.IntStream;
 
-/** Lists of values as a litmus test writes them, such as {@code 1,15,32..47}. */
+/** Parses and prints lists of values as a litmus test writes them, such as {@code 1,15,32..47}. */
 final class Ranges {
+    /** The most values that a range may have. */
+    static final int MAX_VALUES = 10_000;
+
     private static final String NUMBER = "\\d{1,9}";
+
+    /** A single value: a number, a size such as {@code 2*cont-1}, or a name such as {@code madvise.free}. */
     private static final String WORD = "[\\w+*/-]+(\\.[\\w-]+)*";
 
-    /** Fewer rising numbers are shorter as a list. */
+    /** The fewest consecutive numbers that are printed as a range. */
     private static final int SHORTEST_RANGE = 3;
 
     private Ranges() {}
@@ -42,9 +47,9 @@ final class Ranges {
         String[] ends = range.split("\\.\\.");
         int first = Integer.parseInt(ends[0]);
         int last = Integer.parseInt(ends[1]);
-        if (last < first || last - first >= Litmus.MAX_CASES) {
+        if (last < first || last - first >= MAX_VALUES) {
             throw new IllegalArgumentException("found " + range + ", expected a rising range of at most "
-                    + Phrases.count(Litmus.MAX_CASES, "value"));
+                    + Phrases.count(MAX_VALUES, "value"));
         }
         return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
     }
@@ -89,7 +94,13 @@ final class Ranges {
         return length;
     }
 
-    /** Prints cases as a few products, such as {@code to=33..47 n=1,15}. Each case has a value for each variable. */
+    /**
+     * Describes a set of cases as a few Cartesian products, such as {@code to=33..47 n=1,15}. It recurses on the
+     * variables after the first, and joins the values of the first variable that go with the same product of the
+     * others.
+     *
+     * @param cases for each case, the value of each variable
+     */
     static List<String> products(List<String> variables, List<Map<String, String>> cases) {
         if (variables.isEmpty()) {
             return List.of("");

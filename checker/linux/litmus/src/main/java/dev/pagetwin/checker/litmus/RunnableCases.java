@@ -20,7 +20,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The part of a litmus test that a kernel or a design can run.
+ * The cases of a litmus test that one kernel or design can run, with sentences that tell the user about the others.
+ *
+ * <p>There are two ways not to run. A case as the user wrote it is <em>skipped</em>. A case that only an {@code any}
+ * line has produced is <em>left out</em>, while the rest of its family (the cases with the same values of the
+ * variables) still runs.
  *
  * @param test the test with only those cases
  * @param skipped a statement for each reason why cases that the user has written are skipped
@@ -46,7 +50,8 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
         Set<Map<String, String>> skippedAsWritten = new HashSet<>();
         for (Litmus.Case testCase : written.cases()) {
-            // A choice such as exit would take the lacking call out of the test, and leave a PASS that means nothing.
+            // If the case without any chosen call is skipped, its whole family is. Otherwise a choice such as exit
+            // would drop the unsupported call, and leave a PASS that means nothing.
             if (skippedAsWritten.contains(testCase.values())) {
                 continue;
             }
@@ -61,6 +66,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
             }
         }
         Litmus test = written.withRunnableCases(runnable, reasonByFamily.keySet());
+        // A family counts as skipped only if none of its cases runs.
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
         List<String> skipped = new TreeSet<>(reasonByFamily.values())
                 .stream()
@@ -90,6 +96,10 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         return Phrases.count(cases, "case") + " skipped: " + reason;
     }
 
+    /**
+     * Names the calls that {@code any} did not try: those that cannot run here, and those that are not defined at its
+     * line.
+     */
     private static List<String> leftOut(List<Litmus.Case> written, List<Litmus.Case> runnable) {
         Set<Call> ran = chosenCalls(runnable);
         Set<CallType> typesRun = ran.stream().map(Call::type).collect(Collectors.toSet());

@@ -9,7 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Computes the sizes of a litmus test, such as {@code 2*cont-1} or {@code pmd/2}, in pages.
+ * Computes the size expressions of a litmus test, such as {@code 2*cont-1} or {@code pmd/2}, in pages. {@code cont} is
+ * the number of PTEs in a contpte block, and {@code pmd} the number of pages that a PMD maps. Both depend on the page
+ * size.
  *
  * @param pageSize in bytes
  */
@@ -17,8 +19,18 @@ public record Sizes(int pageSize) {
     /** The page sizes of arm64. */
     static final List<Sizes> ALL = List.of(new Sizes(4 << 10), new Sizes(16 << 10), new Sizes(64 << 10));
 
+    /** Splits a sum before each sign that follows an operand: {@code +2*cont-1} into {@code +2*cont} and {@code -1}. */
+    private static final String BEFORE_TERM = "(?<=\\w)(?=[-+])";
+
+    /** Splits a product before each operator. */
+    private static final String BEFORE_FACTOR = "(?=[*/])";
+
     private static final String OPERAND = "-?(\\d{1,9}|cont|pmd)";
+
+    /** An innermost pair of brackets that is not adjacent to an operand. Group 1 is its content. */
     private static final Pattern BRACKETS = Pattern.compile("(?<![\\w)])\\(([\\w+*/-]+)\\)(?![\\w(])");
+
+    /** Operands that are joined by operators, without brackets. */
     private static final Pattern EXPRESSION = Pattern.compile(OPERAND + "([-+*/]" + OPERAND + "){0,20}");
 
     /**
@@ -27,6 +39,7 @@ public record Sizes(int pageSize) {
      * @throws IllegalArgumentException if it divides by 0, or overflows
      */
     String pages(String text) {
+        // Replace the brackets by their values, from the inside out.
         String flat = text;
         for (Matcher inner = BRACKETS.matcher(flat); inner.find(); inner.reset(flat)) {
             flat = inner.replaceAll(found -> pages(String.valueOf(found.group(1))));
@@ -36,7 +49,7 @@ public record Sizes(int pageSize) {
         }
         try {
             int sum = 0;
-            for (String term : ("+" + flat).split("(?<=\\w)(?=[-+])")) {
+            for (String term : ("+" + flat).split(BEFORE_TERM)) {
                 int product = product(term.substring(1));
                 sum = Math.addExact(sum, term.startsWith("-") ? -product : product);
             }
@@ -82,7 +95,10 @@ public record Sizes(int pageSize) {
                 .replaceAll(value -> Matcher.quoteReplacement(compute.apply(value.group())));
     }
 
-    /** Returns a counter's name with the size that sysfs has for {@code hugepages-cont} or {@code hugepages-pmd}. */
+    /**
+     * Puts a real size into the name of a sysfs counter: with 4K pages, {@code hugepages-cont.X} becomes
+     * {@code hugepages-64kB.X}.
+     */
     public String counter(String name) {
         String resolved = name;
         for (String size : List.of("cont", "pmd")) {
@@ -93,7 +109,7 @@ public record Sizes(int pageSize) {
 
     private int product(String term) {
         int product = 1;
-        for (String factor : ("*" + term).split("(?=[*/])")) {
+        for (String factor : ("*" + term).split(BEFORE_FACTOR)) {
             int operand = operand(factor.substring(1));
             product = factor.startsWith("*") ? Math.multiplyExact(product, operand) : product / operand;
         }

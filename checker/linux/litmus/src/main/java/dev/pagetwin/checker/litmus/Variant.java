@@ -10,13 +10,18 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A case as the executor runs it: with one value of fail-nth, in one role, and on one or two CPUs.
+ * One way to run a case of a litmus test on a real kernel. A case has several variants: for each value of
+ * {@code fail-nth=*}, for each role of the threads in a race, and for one or two CPUs. A variant may add or reorder
+ * calls.
  *
- * @param numbers where each call of the file is in the program, from 1
- * @param preempted the index from 0 of the call whose delay is swept, or -1
+ * @param numbers for each call of the case, its number in {@code program}, from 1. Empty if the run gives no outcome
+ * @param preempted the index of the call with {@code delay=*}, or {@link Program#NO_CALL}
  */
 public record Variant(Program program, List<Integer> numbers, int preempted) {
-    /** The program, unchecked if the specification leaves a race of it open. Null if the executor cannot run it. */
+    /**
+     * Returns the program in a form that a kernel can run: as it is if the specification defines all of it, else with
+     * {@code unchecked=yes}. Null if that does not help either.
+     */
     public static @Nullable Program runnable(Program program) {
         if (program.defined().equals(program)) {
             return program;
@@ -25,7 +30,7 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
         return unchecked.defined().equals(unchecked) ? unchecked : null;
     }
 
-    /** Whether the executor makes a call again if its injected failure has failed it. */
+    /** Whether a call is made a second time if its injected allocation failure has made it fail. */
     public static boolean repeats(Program program, Call call) {
         return call.has(Arg.FAIL_NTH)
                 && !call.type().invisible()
@@ -42,12 +47,12 @@ public record Variant(Program program, List<Integer> numbers, int preempted) {
         return new Variant(
                 program,
                 IntStream.rangeClosed(1, program.calls().size()).boxed().toList(),
-                Litmus.NO_CALL);
+                Program.NO_CALL);
     }
 
-    /** A program without its races, which only the oracles judge. Its outcome is no outcome of the test. */
+    /** A program without its races. Its runs are checked for violations, but add no outcome to the test's table. */
     public static Variant withoutOutcome(Program program) {
-        return new Variant(inSequence(program), List.of(), Litmus.NO_CALL);
+        return new Variant(inSequence(program), List.of(), Program.NO_CALL);
     }
 
     /** A program with its calls one after the other. */

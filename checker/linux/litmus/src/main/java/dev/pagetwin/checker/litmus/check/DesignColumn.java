@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.check;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -344,7 +345,7 @@ public final class DesignColumn implements Column {
             caveats.add("some facts are unknown");
         }
         if (injectedRuns() == 0
-                && runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Litmus.NO_CALL)) {
+                && runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL)) {
             caveats.add("fail-nth injected no failure in a test");
         }
         return caveats;

@@ -14,6 +14,9 @@ import java.util.stream.Stream;
  * @param setup a call of type {@link CallType#SETUP}
  */
 public record Program(Call setup, List<Call> calls) {
+    /** Stands for a call's index where there is no such call. */
+    public static final int NO_CALL = -1;
+
     public Program {
         calls = List.copyOf(calls);
     }

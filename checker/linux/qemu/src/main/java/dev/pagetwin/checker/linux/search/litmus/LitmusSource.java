@@ -70,7 +70,7 @@ final class LitmusSource implements Source {
             notes.add(
                     "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
         }
-        if (testCase.injected() == Litmus.NO_CALL) {
+        if (testCase.injected() == Program.NO_CALL) {
             addProgram(testCase, testCase.program());
         } else {
             preparations.add(new CaseJob(testCase, new InjectionCount(testCase.program(), testCase.injected())));
@@ -183,7 +183,7 @@ final class LitmusSource implements Source {
     }
 
     private void addProgram(Litmus.Case testCase, Program program) {
-        boolean swept = testCase.preempted() != Litmus.NO_CALL;
+        boolean swept = testCase.preempted() != Program.NO_CALL;
         List<Variant> variants = swept ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
         boolean unchecked =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));

@@ -38,7 +38,7 @@ final class RaceVariants {
             order.add(first + role, order.remove(first));
         }
         calls.add(first, drain(written, calls.get(first).mm(), kernel));
-        order.add(first, Litmus.NO_CALL);
+        order.add(first, Program.NO_CALL);
         int added = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnable(
                 new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, added)).then(calls));

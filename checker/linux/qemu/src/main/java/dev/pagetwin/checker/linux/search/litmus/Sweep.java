@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -117,7 +118,7 @@ public final class Sweep implements Column {
         cases.forEach(source::addCase);
         if (cases.stream()
                 .allMatch(
-                        testCase -> testCase.preempted() == Litmus.NO_CALL && testCase.injected() == Litmus.NO_CALL)) {
+                        testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL)) {
             progress.planned = cases.size();
         }
         runJobs();
