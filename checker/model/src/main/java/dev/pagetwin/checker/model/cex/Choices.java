@@ -12,9 +12,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The legal values of an operation's argument. */
+/**
+ * The legal values of one argument of an operation, on a machine of a given size. Parses a value from its text in a
+ * counterexample, and lists the legal ones in the error message.
+ */
 public final class Choices {
+    /**
+     * Matches {@code fails-at-3} (only the third allocation fails) and {@code fails-from-3} (all from the third on).
+     */
     private static final Pattern FAIL_NTH = Pattern.compile("fails-(at|from)-([1-9][0-9]{0,2})");
+
+    /** A decimal number without leading zeros that fits an int. */
+    private static final Pattern DECIMAL = Pattern.compile("0|[1-9][0-9]{0,8}");
 
     private final OpKind.Arg arg;
     private final List<@Nullable Object> values;
@@ -28,12 +37,14 @@ public final class Choices {
     @Nullable
     Object read(Word word) throws CexException {
         Matcher failNth = FAIL_NTH.matcher(word.text());
-        if (countsAllocations() && failNth.matches()) {
-            return new Op.Alloc(Integer.parseInt(String.valueOf(failNth.group(2))), "from".equals(failNth.group(1)));
+        if (acceptsFailNth() && failNth.matches()) {
+            int nth = Integer.parseInt(String.valueOf(failNth.group(2)));
+            boolean laterOnesFail = "from".equals(failNth.group(1));
+            return new Op.Alloc(nth, laterOnesFail);
         }
         int index = indexOf(word.text());
         if (index < 0) {
-            throw word.unexpected(described());
+            throw word.unexpected(describeLegalValues());
         }
         return values.get(index);
     }
@@ -44,7 +55,7 @@ public final class Choices {
      * @throws CexException if the word is no value of the argument
      */
     public @Nullable Object readHandWritten(Word word) throws CexException {
-        if (word.text().matches("0|[1-9][0-9]{0,8}") && arg.type() != MmId.class) {
+        if (DECIMAL.matcher(word.text()).matches() && arg.type() != MmId.class) {
             int number = Integer.parseInt(word.text());
             for (Object value : values) {
                 if (value instanceof Id id ? id.index() == number : Objects.equals(value, number)) {
@@ -59,17 +70,17 @@ public final class Choices {
     boolean has(@Nullable Object value) {
         String text = OpText.value(arg, value);
         return indexOf(text) >= 0
-                || countsAllocations() && FAIL_NTH.matcher(text).matches();
+                || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
     }
 
-    /** Only a design's own allocations are counted. The kernel's other steps make one. */
-    private boolean countsAllocations() {
+    /** Whether the argument may name the allocation that fails. Only a design's save of tags makes several. */
+    private boolean acceptsFailNth() {
         return arg.name().equals("tagalloc");
     }
 
     /**
-     * The index of the value with this text, or -1. The search starts near the number in the text, since there may be
-     * many values.
+     * The index of the value with this text, or -1. There may be many values, so the search starts near the number at
+     * the end of the text, such as 17 for {@code v17}, and wraps around.
      */
     private int indexOf(String text) {
         int number = 0;
@@ -89,26 +100,27 @@ public final class Choices {
         return OpText.value(arg, values.get(index));
     }
 
-    private String described() {
+    /** The legal values for an error message, such as "v0 to v3 or none". */
+    private String describeLegalValues() {
         if (values.isEmpty()) {
             return "no value, as these bounds have none";
         }
-        if (countsAllocations()) {
+        if (acceptsFailNth()) {
             return "ok, fails, fails-at-N or fails-from-N";
         }
-        boolean range = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
-        int present = values.size() - (arg.nullable() ? 1 : 0);
+        boolean isRange = Id.class.isAssignableFrom(arg.type()) || arg.type() == int.class;
+        int nonNullValues = values.size() - (arg.nullable() ? 1 : 0);
         String orNone = arg.nullable() ? " or none" : "";
-        if (present == 0) {
+        if (nonNullValues == 0) {
             return "none of any kind: the bounds have no "
                     + arg.type().getSimpleName().toLowerCase(Locale.ROOT) + "s";
         }
-        if (range) {
-            return text(0) + (present > 1 ? " to " + text(present - 1) : "") + orNone;
+        if (isRange) {
+            return text(0) + (nonNullValues > 1 ? " to " + text(nonNullValues - 1) : "") + orNone;
         }
         StringBuilder choices = new StringBuilder(text(0));
-        for (int i = 1; i < present; i++) {
-            choices.append(i == present - 1 ? " or " : ", ").append(text(i));
+        for (int i = 1; i < nonNullValues; i++) {
+            choices.append(i == nonNullValues - 1 ? " or " : ", ").append(text(i));
         }
         return choices + orNone;
     }

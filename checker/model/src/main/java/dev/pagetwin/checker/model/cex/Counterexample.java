@@ -19,7 +19,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A failing sequence of operations, as stored in a .cex file. Printing and parsing round-trip.
+ * A counterexample: a sequence of steps after which a design (the implementation under test) differs from the
+ * specification. This record is the content of a {@code .cex} file; {@link Parser} shows an example. The constructor
+ * checks that every field fits the format, so printing and parsing give the same record back.
+ *
+ * <p>The first difference is the <em>divergence</em>. It is often internal, such as a wrong count. The optional
+ * {@link End} adds the steps after which a program would notice it.
  *
  * @param id the file name without its extension, in kebab case
  * @param title a one-sentence description of the bug
@@ -72,25 +77,31 @@ public record Counterexample(
             steps = List.copyOf(steps);
         }
 
-        /** The actual or potential user-visible effect of the failing step itself; null if none. */
+        /** The harm that the failing step itself does or, if there is none, the harm that it risks. Null if neither. */
         public static @Nullable End of(Counterexample cex, Design design) {
-            End at = of(cex, design, List.of());
-            Harm risk = at == null ? ImpactRun.risk(cex.bounds(), design, cex.compare(), cex.ops()) : null;
-            return risk == null ? at : new End(List.of(), risk);
+            End immediate = of(cex, design, List.of());
+            if (immediate != null) {
+                return immediate;
+            }
+            Harm risk = ImpactRun.risk(cex.bounds(), design, cex.compare(), cex.ops());
+            return risk == null ? null : new End(List.of(), risk);
         }
 
         /** Runs {@code ops} after the counterexample, up to the first user-visible effect; null if there is none. */
         public static @Nullable End of(Counterexample cex, Design design, List<Op> ops) {
             ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
+            if (after == null) {
+                return null;
+            }
             List<Step> taken = new ArrayList<>();
             for (Op op : ops) {
-                Result result = after == null || after.harm() != null ? null : after.step(op);
+                Result result = after.harm() != null ? null : after.step(op);
                 if (result == null) {
                     break;
                 }
                 taken.add(new Step(op, result));
             }
-            Harm harm = after == null ? null : after.harm();
+            Harm harm = after.harm();
             return harm == null ? null : new End(taken, harm);
         }
     }
@@ -100,27 +111,27 @@ public record Counterexample(
      *     step
      */
     public Counterexample {
-        check("id", id, Texts.isName(id));
-        check("title", title, Texts.isText(title, Texts.VALUE));
-        check("design", design, Texts.isDesign(design));
-        check("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
-        check("preset", preset, Texts.isPreset(preset));
-        check("source", source, Texts.isText(source, Texts.VALUE));
-        check("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
+        requireValid("id", id, Texts.isName(id));
+        requireValid("title", title, Texts.isText(title, Texts.VALUE));
+        requireValid("design", design, Texts.isDesign(design));
+        requireValid("bug", String.valueOf(bug), bug == null || (Texts.isName(bug) && !bug.equals("none")));
+        requireValid("preset", preset, Texts.isPreset(preset));
+        requireValid("source", source, Texts.isText(source, Texts.VALUE));
+        requireValid("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
         description = Texts.description(List.copyOf(description));
-        check("description", "", !description.isEmpty() && !description.get(0).isBlank());
-        description.forEach(line -> check("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
+        requireValid("description", "", !description.isEmpty() && !description.get(0).isBlank());
+        description.forEach(line -> requireValid("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
         steps = List.copyOf(steps);
-        check("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
-        check("steps", steps.toString(), StepReader.reads(bounds, steps));
+        requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
+        requireValid("steps", steps.toString(), StepReader.reads(bounds, steps));
         if (end != null) {
-            check("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
-            check("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
+            requireValid("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
+            requireValid("steps", end.steps().toString(), StepReader.reads(bounds, end.steps()));
         }
         divergence = Texts.clean(divergence);
-        check("step", "step " + divergence.step(), divergence.step() == steps.size());
+        requireValid("step", "step " + divergence.step(), divergence.step() == steps.size());
         String breaks = String.join(", ", divergence.broken());
-        check("breaks", breaks, breaks.length() <= Texts.VALUE && areProperties(divergence.broken()));
+        requireValid("breaks", breaks, breaks.length() <= Texts.VALUE && areProperties(divergence.broken()));
     }
 
     private static boolean areProperties(List<String> names) {
@@ -128,8 +139,8 @@ public record Counterexample(
                 && names.stream().distinct().count() == names.size();
     }
 
-    private static void check(String field, String value, boolean good) {
-        if (!good) {
+    private static void requireValid(String field, String value, boolean isValid) {
+        if (!isValid) {
             throw new IllegalArgumentException("a counterexample's " + field + " cannot be '" + value + "'");
         }
     }
@@ -205,8 +216,8 @@ public record Counterexample(
     }
 
     /**
-     * A copy whose id has the design, the failing operation, and a digest of the machine and the steps, such as
-     * {@code mte-unuse-3af631fe}. So a file that is kept as a test replaces another only if that is the same test.
+     * A copy whose id consists of the design, the failing operation, and a digest of the machine and the steps, such as
+     * {@code mte-unuse-3af631fe}. Saving it as a test then overwrites another file only if that holds the same test.
      */
     public Counterexample namedBySteps() {
         String digest = Digest.of(

@@ -12,7 +12,11 @@ import java.nio.file.Path;
 import java.security.CodeSource;
 import java.util.regex.Pattern;
 
-/** Reads and writes counterexamples. */
+/**
+ * The entry point for reading and writing counterexample ({@code .cex}) files. {@link Parser} describes their format.
+ * Reading also accepts an email that quotes or attaches such a file. This class also locates the <em>committed</em>
+ * counterexamples, which are those in the project's {@code counterexamples} directory.
+ */
 public final class Counterexamples {
     /** The file name extension. */
     public static final String EXTENSION = ".cex";
@@ -29,9 +33,8 @@ public final class Counterexamples {
     public static Path directory() {
         String root = System.getProperty("pagetwin.root");
         Path directory = Path.of(root == null ? "" : root, "counterexamples").normalize();
-        return root != null || Files.isDirectory(directory) || !Files.isDirectory(Bundled.DIRECTORY)
-                ? directory
-                : Bundled.DIRECTORY;
+        boolean usesBundled = root == null && !Files.isDirectory(directory) && Files.isDirectory(Bundled.DIRECTORY);
+        return usesBundled ? Bundled.DIRECTORY : directory;
     }
 
     /** The committed counterexamples in the jar, whatever the working directory holds. */
@@ -46,15 +49,15 @@ public final class Counterexamples {
         private static Path directory() {
             try {
                 CodeSource source = Counterexamples.class.getProtectionDomain().getCodeSource();
-                URL own = source == null ? null : source.getLocation();
-                if (own == null) {
+                URL location = source == null ? null : source.getLocation();
+                if (location == null) {
                     throw new IOException("unknown code source");
                 }
-                Path place = Path.of(own.toURI());
-                // Stays open as long as the program runs.
-                return Files.isDirectory(place)
-                        ? place.resolve("counterexamples")
-                        : FileSystems.newFileSystem(place).getPath("/counterexamples");
+                Path jarOrClasses = Path.of(location.toURI());
+                // The file system of a jar stays open as long as the program runs.
+                return Files.isDirectory(jarOrClasses)
+                        ? jarOrClasses.resolve("counterexamples")
+                        : FileSystems.newFileSystem(jarOrClasses).getPath("/counterexamples");
             } catch (URISyntaxException | IOException e) {
                 throw new IllegalStateException("cannot read the pagetwin jar", e);
             }
@@ -73,16 +76,18 @@ public final class Counterexamples {
      * @throws CexException if the text holds no valid counterexample, or one that is too long
      */
     public static Counterexample parse(String file, byte[] bytes) throws CexException {
-        Counterexample cex = anywhere(file, bytes);
-        // Printing pads the columns, which cannot make a small file too long.
-        int canonical = bytes.length < Texts.BYTES / Texts.LINE ? 0 : bytes(cex).length;
-        if (canonical > Texts.BYTES) {
-            throw new CexException(file, 1, 1, canonical + " bytes in canonical form", "at most " + Texts.BYTES);
+        Counterexample cex = parseFileOrMail(file, bytes);
+        // Printing pads the columns, so a file within the limit might be too long to save again. A small file cannot
+        // grow that much, and is not printed to find out.
+        int canonicalBytes = bytes.length < Texts.BYTES / Texts.LINE ? 0 : bytes(cex).length;
+        if (canonicalBytes > Texts.BYTES) {
+            throw new CexException(file, 1, 1, canonicalBytes + " bytes in canonical form", "at most " + Texts.BYTES);
         }
         return cex;
     }
 
-    private static Counterexample anywhere(String file, byte[] bytes) throws CexException {
+    /** Parses the input as a plain file. If that fails, looks for a counterexample in each part of it as an email. */
+    private static Counterexample parseFileOrMail(String file, byte[] bytes) throws CexException {
         Lines lines = Lines.of(file, bytes);
         CexException failure;
         try {
@@ -90,8 +95,8 @@ public final class Counterexamples {
         } catch (CexException e) {
             failure = e;
         }
-        // For a plain file report the original error; for an email, the error in the embedded file.
-        boolean bare = lines.isBare();
+        // If nothing parses, a plain file gets the error above, and an email the error of its first embedded file.
+        boolean isErrorChosen = lines.isBare();
         for (String text : MimeDecoder.decode(file, bytes)) {
             Lines found = Unquoter.find(file, text);
             if (found == null) {
@@ -100,10 +105,10 @@ public final class Counterexamples {
             try {
                 return Parser.parse(found);
             } catch (CexException e) {
-                if (!bare) {
+                if (!isErrorChosen) {
                     failure = e;
                 }
-                bare = true;
+                isErrorChosen = true;
             }
         }
         throw failure;

@@ -9,14 +9,15 @@ import dev.pagetwin.impl.arch.DesignHooks;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The {@code design} field of a counterexample: the design's name and its parameters, such as {@code tag-pool(8,true)}.
+ * Converts between a design and the {@code design} field of a counterexample. The field holds the design's name in
+ * kebab case, and its parameters, such as {@code tag-pool(8,true)}.
  */
 public final class DesignField {
     private DesignField() {}
 
     /**
-     * The field for a failure of this design. A user's class never gets the name of a design of ours, on which its file
-     * would replay.
+     * Returns the field for this design. A user's class gets the prefix {@code my-} if its name is that of a design
+     * which comes with the checker, since the file would otherwise replay on the wrong design.
      */
     public static String of(Design design) {
         String field =
@@ -26,7 +27,7 @@ public final class DesignField {
     }
 
     /**
-     * The design of ours that a field names: a built-in one, or one of the {@link SuiteDesigns}. Null for a user's.
+     * Returns the built-in design or the one of {@link SuiteDesigns} that a field names. Null for a user's design.
      *
      * @throws BadInput if the design cannot take the field's parameters
      */
@@ -46,8 +47,8 @@ public final class DesignField {
     }
 
     /**
-     * Keeps a file from passing only because its design is given other parameters. The files of other designs are just
-     * steps.
+     * Refuses to run a file on the class that it was recorded with, but with other parameters: it might pass for that
+     * reason alone. A file of another design may always run, as it is then just a list of steps.
      *
      * @throws BadInput if the file was recorded on this design with other parameters
      */

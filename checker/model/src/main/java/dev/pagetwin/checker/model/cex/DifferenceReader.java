@@ -4,7 +4,14 @@ import dev.pagetwin.checker.model.twin.Difference;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Parses the lines that list differences between specification and implementation. */
+/**
+ * Parses the indented lines of a counterexample that list how the implementation differs from the specification. Each
+ * has three columns, separated by two or more spaces: the place in the state, and the value on each side.
+ *
+ * <pre>
+ *   mm A / vma v0 / mte   spec yes   impl no
+ * </pre>
+ */
 final class DifferenceReader {
     private DifferenceReader() {}
 
@@ -27,6 +34,9 @@ final class DifferenceReader {
         return new Difference(path, spec, impl);
     }
 
+    /**
+     * Reads a column that begins with {@code side}, which is "spec" or "impl", and returns the value after that word.
+     */
     private static String side(List<Word> columns, int index, String side, Line line) throws CexException {
         Word word = index < columns.size() ? columns.get(index) : line.end();
         if (!word.text().startsWith(side + " ")) {

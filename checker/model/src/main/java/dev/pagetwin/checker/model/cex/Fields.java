@@ -5,14 +5,19 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Reads the fields of a file, each once and in order. */
+/**
+ * Reads the fields of a counterexample file for the {@link Parser}. A field is a line that begins with its name, such
+ * as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next one.
+ */
 final class Fields {
     static final List<String> NAMES = List.of(
             "id", "title", "design", "bug", "bounds", "profile", "compare", "verdict", "breaks", "minimal", "source",
             "diverge", "harm", "why");
 
     private final Lines lines;
-    private int read;
+
+    /** The index in {@link #NAMES} of the field that comes next. */
+    private int nextIndex;
 
     Fields(Lines lines) {
         this.lines = lines;
@@ -20,7 +25,7 @@ final class Fields {
 
     /** The words of the next field, after its name. */
     Words next() throws CexException {
-        String name = NAMES.get(read);
+        String name = NAMES.get(nextIndex);
         String expected = "field " + name;
         Line line = lines.next(expected);
         Words words = line.words();
@@ -29,18 +34,20 @@ final class Fields {
             throw line.error(0, "a space", expected);
         }
         if (!head.is(name)) {
-            int other = NAMES.indexOf(head.text());
-            String found = (other < read ? "a second field " : "field ") + head.text();
-            throw other < 0 ? head.unexpected(expected) : head.unexpected(found, expected);
+            int foundIndex = NAMES.indexOf(head.text());
+            String found = (foundIndex < nextIndex ? "a second field " : "field ") + head.text();
+            throw foundIndex < 0 ? head.unexpected(expected) : head.unexpected(found, expected);
         }
-        read++;
+        nextIndex++;
         return words;
     }
 
     /** Whether the next, optional field is present. Advances past it if absent. */
     boolean isThere() {
-        boolean present = lines.at(NAMES.get(read) + " ");
-        read += present ? 0 : 1;
+        boolean present = lines.at(NAMES.get(nextIndex) + " ");
+        if (!present) {
+            nextIndex++;
+        }
         return present;
     }
 

@@ -4,13 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A logical line, which may be wrapped over several physical lines.
+ * A logical line of a counterexample file, which may be wrapped over several physical lines. It remembers where each
+ * part came from, so that an error can name the line and column in the file.
  *
+ * @param file the file's name, for errors
  * @param text the joined text; continuations follow one space, or three if they start a column
- * @param pieces the source positions, in order; at least one
+ * @param pieces one entry for each physical line, in order; at least one
  */
 public record Line(String file, String text, List<Piece> pieces) {
-    /** Maps offset {@code at} in the joined text to a line number (from 1) and a column offset. */
+    /**
+     * The part of the text that came from one physical line.
+     *
+     * @param at the offset in the joined text at which it begins
+     * @param number the number of the physical line, from 1
+     * @param before how many characters precede it on that line
+     */
     public record Piece(int at, int number, int before) {}
 
     /** An unexpected text at this offset. */

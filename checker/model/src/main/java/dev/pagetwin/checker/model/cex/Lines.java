@@ -9,30 +9,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Reads a file by line, joins continuation lines and rejects anything but plain text. */
+/**
+ * A cursor over the lines of a counterexample file, for the {@link Parser}. It joins each physical line, called a
+ * {@link Row}, with its indented continuations into one logical {@link Line}. It rejects anything but plain text:
+ * invalid UTF-8, invisible characters, tabs and trailing spaces.
+ */
 final class Lines {
     private final String file;
 
     /** The physical lines. The last follows the final line feed, so it is empty in a complete file. */
     private final List<Row> rows;
 
-    /** The invalid UTF-8 byte that stopped decoding, or empty. */
-    private final String damage;
+    /** Describes the first byte that is not valid UTF-8, such as "byte 0xff", or is empty. The rows end before it. */
+    private final String invalidByte;
 
+    /** The index of the next row to read. */
     private int next;
 
     /**
      * A physical line.
      *
      * @param number the line number, from 1
-     * @param before the length of the stripped prefix, in characters
+     * @param before the number of characters that were cut from its start, such as an email's quote marks
      */
     record Row(String text, int number, int before) {}
 
-    private Lines(String file, List<Row> rows, String damage) {
+    private Lines(String file, List<Row> rows, String invalidByte) {
         this.file = file;
         this.rows = rows;
-        this.damage = damage;
+        this.invalidByte = invalidByte;
     }
 
     static Lines of(String file, byte[] bytes) throws CexException {
@@ -46,13 +51,13 @@ final class Lines {
                 .onMalformedInput(CodingErrorAction.REPORT)
                 .onUnmappableCharacter(CodingErrorAction.REPORT)
                 .decode(in, out, true);
-        boolean whole = !result.isError();
-        String damage = whole ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
+        boolean isValidUtf8 = !result.isError();
+        String invalidByte = isValidUtf8 ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
         List<Row> rows = new ArrayList<>();
         for (String text : out.flip().toString().split("\n", -1)) {
             rows.add(new Row(text, rows.size() + 1, 0));
         }
-        return new Lines(file, rows, damage);
+        return new Lines(file, rows, invalidByte);
     }
 
     /** Wraps lines extracted from an email. */
@@ -67,9 +72,10 @@ final class Lines {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces = new ArrayList<>();
         do {
-            Row row = row(expected);
+            Row row = takeRow(expected);
             int from = pieces.isEmpty() ? 0 : Texts.indentation(row.text());
             if (!pieces.isEmpty()) {
+                // A lightly indented row starts a new column, which needs a wide gap. Any other continues the text.
                 text.append(from < Texts.FIELD ? "   " : " ");
             }
             pieces.add(new Line.Piece(text.length(), row.number(), row.before() + from));
@@ -83,19 +89,20 @@ final class Lines {
         return line;
     }
 
-    private Row row(String expected) throws CexException {
+    /** Consumes the next row, and checks that it is plain text that ends with a line feed. */
+    private Row takeRow(String expected) throws CexException {
         Row row = rows.get(next);
         Line line = line(row);
-        boolean last = next == rows.size() - 1;
-        if (last && row.text().isEmpty() && damage.isEmpty()) {
+        boolean isLastRow = next == rows.size() - 1;
+        if (isLastRow && row.text().isEmpty() && invalidByte.isEmpty()) {
             throw line.error(0, "the end of the file", expected);
         }
-        check(line);
+        requireVisible(line);
         int end = row.text().length();
-        if (last) {
-            throw damage.isEmpty()
+        if (isLastRow) {
+            throw invalidByte.isEmpty()
                     ? line.error(end, "the end of the file", "a line feed at the end of the line")
-                    : line.error(end, damage, "UTF-8 text");
+                    : line.error(end, invalidByte, "UTF-8 text");
         }
         if (row.text().endsWith(" ")) {
             throw line.error(row.text().stripTrailing().length(), "a space at the end of the line", "none");
@@ -130,15 +137,15 @@ final class Lines {
     void end() throws CexException {
         Line line = line(rows.get(next));
         if (next < rows.size() - 1 || !line.text().isEmpty()) {
-            check(line);
+            requireVisible(line);
             throw line.words().rest().unexpected("the end of the file");
         }
-        if (!damage.isEmpty()) {
-            throw line.error(0, damage, "the end of the file");
+        if (!invalidByte.isEmpty()) {
+            throw line.error(0, invalidByte, "the end of the file");
         }
     }
 
-    private static void check(Line line) throws CexException {
+    private static void requireVisible(Line line) throws CexException {
         String text = line.text();
         for (int at = 0; at < text.length(); at = text.offsetByCodePoints(at, 1)) {
             int c = text.codePointAt(at);

@@ -5,7 +5,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A counterexample's length and minimality guarantee.
+ * The {@code minimal} field of a counterexample: how many steps it has, and what is known about shorter ones.
  *
  * @param steps the length after shrinking
  * @param from the length before shrinking, or null if it was never longer
@@ -30,6 +30,7 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         }
     }
 
+    /** Matches the field. The groups are the steps, the optional steps before shrinking, and the claim. */
     private static final Pattern FORM = Pattern.compile("([1-9]\\d{0,8})(?: of ([1-9]\\d{0,8}))? steps?, (.+)");
 
     /** @throws IllegalArgumentException if {@code steps} is below 1 or above {@code from} */
@@ -41,9 +42,11 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
 
     /** The form in a file, such as {@code 9 of 41 steps, no step can be dropped}. */
     public String text() {
-        Integer max = from;
-        int counted = max == null ? steps : max;
-        return (max == null ? "" : steps + " of ") + counted + (counted == 1 ? " step, " : " steps, ") + claim.text;
+        Integer original = from;
+        if (original == null) {
+            return steps + (steps == 1 ? " step, " : " steps, ") + claim.text;
+        }
+        return steps + " of " + original + (original == 1 ? " step, " : " steps, ") + claim.text;
     }
 
     /** Parses the output of {@link #text}; null if malformed. */
@@ -66,6 +69,7 @@ public record Minimal(int steps, @Nullable Integer from, Claim claim) {
         return Integer.parseInt(String.valueOf(digits));
     }
 
+    /** Builds the record if the numbers agree and it prints as exactly the given text. Otherwise returns null. */
     private static @Nullable Minimal checked(int steps, @Nullable Integer from, Claim claim, String text) {
         if (from != null && from < steps) {
             return null;

@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Rewrites the steps that only the files of earlier versions have. */
+/**
+ * Keeps counterexample files of earlier versions readable. They have one step that no longer exists:
+ * {@code large.writeback-fails ... at=N}, which says that saving the tags of the folio's page N fails. It becomes
+ * {@code reclaim.writeback ... tagalloc=fails-from-K}, which counts allocations instead of pages.
+ */
 public final class OldSteps {
     /** The argument {@code at} was the page of the folio, from 0, whose allocation fails. */
     private static final Pattern WRITEBACK_FAILS =
@@ -40,7 +44,9 @@ public final class OldSteps {
         for (Pfn page : m.pagesOf(write.page())) {
             boolean isEarlier =
                     page.index() - m.head(page).index() < write.tagalloc().nth() - 1;
-            untagged += isEarlier && !m.page(page).tagged() ? 1 : 0;
+            if (isEarlier && !m.page(page).tagged()) {
+                untagged++;
+            }
         }
         return write.withTagalloc(Op.Alloc.failsFrom(write.tagalloc().nth() - untagged));
     }

@@ -31,7 +31,8 @@ public final class OpText {
     private static boolean isUneventful(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         boolean injectsRace = arg.name().equals("busy") || arg.name().equals("races");
-        return value instanceof Op.Alloc alloc && !alloc.injects() || injectsRace && Boolean.FALSE.equals(value);
+        boolean isSuccessfulAllocation = value instanceof Op.Alloc alloc && !alloc.injects();
+        return isSuccessfulAllocation || (injectsRace && Boolean.FALSE.equals(value));
     }
 
     /** The arguments alone. */
@@ -39,6 +40,7 @@ public final class OpText {
         return args(op, arg -> true);
     }
 
+    /** The wanted arguments as {@code name=value}. One that has its implied (default) value is left out. */
     private static String args(Op op, Predicate<OpKind.Arg> wanted) {
         if (op instanceof Raced raced) {
             return (args(raced.alone(), wanted) + " " + Raced.ARGUMENT + "="

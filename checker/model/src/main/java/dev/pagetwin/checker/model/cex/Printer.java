@@ -13,15 +13,17 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Prints the canonical form. Step columns are fixed, so changing a step gives a one-line diff. Text wider than {@link
- * Texts#WIDTH} continues on an indented line.
+ * Prints a counterexample in its canonical form; {@link Parser} shows an example. The columns of the steps have fixed
+ * widths, so changing a step gives a one-line diff. Text wider than {@link Texts#WIDTH} continues on an indented line.
  */
 public final class Printer {
     static final int VERSION = 2;
+
+    /** The line that ends each section of a file. */
     static final String RULE = "---";
 
-    private static final int NAME = 21;
-    private static final int ARGS = 34;
+    private static final int OP_NAME_WIDTH = 21;
+    private static final int ARGUMENTS_WIDTH = 34;
     private static final String INDENTATION = " ".repeat(Texts.FIELD);
 
     private final StringBuilder out = new StringBuilder();
@@ -83,10 +85,10 @@ public final class Printer {
         for (Counterexample.Step step : cex.allSteps()) {
             number++;
             String head = pad(String.valueOf(number), width) + "  "
-                    + pad(Ops.kindOf(step.op()).name(), NAME) + "  ";
+                    + pad(Ops.kindOf(step.op()).name(), OP_NAME_WIDTH) + "  ";
             String args = OpText.args(step.op());
             String result = "= " + step.result().text();
-            String row = head + pad(args, ARGS) + "  " + result;
+            String row = head + pad(args, ARGUMENTS_WIDTH) + "  " + result;
             if (row.length() <= Texts.WIDTH) {
                 line(row);
             } else if (args.isEmpty()) {
@@ -101,10 +103,10 @@ public final class Printer {
     private void footer(Counterexample cex) {
         field("diverge", "step " + cex.divergence().step());
         List<Difference> differences = cex.divergence().differences();
-        int paths = longest(differences, Difference::path);
-        int specs = longest(differences, Difference::spec);
+        int pathWidth = longest(differences, Difference::path);
+        int specWidth = longest(differences, Difference::spec);
         List<String> table = differences.stream()
-                .map(d -> "  " + pad(d.path(), paths) + "   spec " + pad(d.spec(), specs) + "   impl " + d.impl())
+                .map(d -> "  " + pad(d.path(), pathWidth) + "   spec " + pad(d.spec(), specWidth) + "   impl " + d.impl())
                 .toList();
         if (table.stream().allMatch(row -> row.length() <= Texts.WIDTH)) {
             table.forEach(this::line);

@@ -11,22 +11,31 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses the argument {@code race=}, which any step may have. */
+/**
+ * Parses the argument {@code race=}, which any step may have. It says what another CPU does in the middle of the step:
+ *
+ * <ul>
+ *   <li>{@code store:A:v1:write2}: a store of process A to address v1, timed by the step's second write of a PTE. The
+ *       access may also be {@code load} or {@code gup}, and the moment may be a {@code read}.
+ *   <li>{@code lock:1}: the step's first trylock finds its lock busy.
+ * </ul>
+ */
 public final class RaceReader {
-    private static final Pattern FORMAT =
+    /** The groups are the access, the process, the address, whether reads or writes are counted, and the count. */
+    private static final Pattern PTE_RACE =
             Pattern.compile("(load|store|gup):([A-Z]):v?(0|[1-9][0-9]{0,5}):(read|write)([1-9][0-9]{0,6})");
 
-    private static final Pattern LOCK = Pattern.compile("lock:([1-9][0-9]{0,6})");
+    private static final Pattern LOCK_RACE = Pattern.compile("lock:([1-9][0-9]{0,6})");
 
     private RaceReader() {}
 
     /** @throws CexException if the word is no race within the bounds */
     public static Race read(Word word, Bounds bounds) throws CexException {
-        Matcher lock = LOCK.matcher(word.text());
+        Matcher lock = LOCK_RACE.matcher(word.text());
         if (lock.matches()) {
             return new LockRace(Integer.parseInt(group(lock, 1)));
         }
-        Matcher parts = FORMAT.matcher(word.text());
+        Matcher parts = PTE_RACE.matcher(word.text());
         if (!parts.matches()) {
             throw word.unexpected("load, store or gup, a PTE and a moment, as in store:A:v1:write2; or lock:1");
         }

@@ -17,7 +17,18 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Verifies a counterexample: it must reproduce as recorded, pass on the reference design and be minimal. */
+/**
+ * Verifies that a counterexample file is still true. There are three checks:
+ *
+ * <ol>
+ *   <li>On the buggy design, the steps give the recorded results, the recorded divergence from the specification, and
+ *       the recorded harm (the effect that a program would see).
+ *   <li>On the reference design, the steps pass.
+ *   <li>The counterexample is minimal: without any one step, the failure is gone.
+ * </ol>
+ *
+ * <p>Each mismatch is a <em>finding</em>, a sentence for the user.
+ */
 public final class Replay {
     /** Runs operations until the first divergence, like {@code Run.of}. */
     @FunctionalInterface
@@ -52,9 +63,9 @@ public final class Replay {
     public List<String> findings(CexFile file, Design buggy, Design reference, FailureIdentity keep) {
         List<String> findings = new ArrayList<>();
         Counterexample cex = file.counterexample();
-        buggy(cex, buggy, findings);
-        reference(cex, reference, findings);
-        minimal(cex, buggy, keep, findings);
+        checkBuggyDesign(cex, buggy, findings);
+        checkReference(cex, reference, findings);
+        checkMinimality(cex, buggy, keep, findings);
         return findings.stream()
                 .map(finding -> Texts.printable(file.name() + ": " + finding))
                 .toList();
@@ -68,8 +79,8 @@ public final class Replay {
     public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
         Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
         List<String> findings = new ArrayList<>();
-        results(cex, run, findings);
-        reference(cex, reference, findings);
+        checkResults(cex, run, findings);
+        checkReference(cex, reference, findings);
         Divergence raw = run.divergence();
         if (raw == null || !findings.isEmpty()) {
             return false;
@@ -83,48 +94,53 @@ public final class Replay {
     }
 
     /**
-     * {@link #reproduces}, and the steps after the divergence do the recorded harm. This holds for the files of this
-     * version.
+     * Whether the file {@link #reproduces}, and the steps after the divergence do the recorded harm. Files written by
+     * this version can promise that.
      */
     public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         End recorded = cex.end();
         return reproduces(cex, buggy, reference)
-                && (recorded == null || Objects.equals(recorded, end(cex, buggy, recorded)));
+                && (recorded == null || Objects.equals(recorded, replayHarm(cex, buggy, recorded)));
     }
 
-    private static @Nullable End end(Counterexample cex, Design design, End recorded) {
+    /** Takes the recorded steps after the divergence, and returns the harm that they do now, or null. */
+    private static @Nullable End replayHarm(Counterexample cex, Design design, End recorded) {
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
         return ops.isEmpty() ? End.of(cex, design) : End.of(cex, design, ops);
     }
 
-    /** A promise is named only if no invariant is broken, so a later version's invariant may stand in its place. */
+    /**
+     * Whether the properties that are violated now match the recorded ones. They do if they include them all. They also
+     * do if only {@link DesignPromise}s were recorded and an invariant is violated now: a promise is reported only if
+     * no invariant is, and a later version may have more invariants.
+     */
     static boolean stillBreaks(List<String> recorded, List<String> found) {
         List<String> promises =
                 Stream.of(DesignPromise.values()).map(DesignPromise::property).toList();
-        return found.containsAll(recorded) || promises.containsAll(recorded) && !promises.containsAll(found);
+        boolean invariantReplacesPromises = promises.containsAll(recorded) && !promises.containsAll(found);
+        return found.containsAll(recorded) || invariantReplacesPromises;
     }
 
-    private void buggy(Counterexample cex, Design design, List<String> findings) {
+    private void checkBuggyDesign(Counterexample cex, Design design, List<String> findings) {
         Run run = runner.run(cex.bounds(), design, cex.compare(), cex.ops());
-        String on = "on " + design.name() + ", ";
-        results(cex, run, findings);
+        String prefix = "on " + design.name() + ", ";
+        checkResults(cex, run, findings);
         Divergence raw = run.divergence();
         if (raw == null) {
             findings.add(
-                    on + "all steps agree; the file says: " + cex.divergence().summary());
+                    prefix + "all steps agree; the file says: " + cex.divergence().summary());
             return;
         }
         Divergence found = Texts.clean(raw);
         Divergence expected = cex.divergence();
-        differ(on + "verdict", found.failure().verdict(), expected.failure().verdict(), findings);
-        differ(on + "step", found.step(), expected.step(), findings);
-        differ(on + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
-        for (int i = 0;
-                i < Math.max(found.differences().size(), expected.differences().size());
-                i++) {
-            differ(on + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
+        reportIfDifferent(prefix + "verdict", found.failure().verdict(), expected.failure().verdict(), findings);
+        reportIfDifferent(prefix + "step", found.step(), expected.step(), findings);
+        reportIfDifferent(prefix + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
+        int differences = Math.max(found.differences().size(), expected.differences().size());
+        for (int i = 0; i < differences; i++) {
+            reportIfDifferent(prefix + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
         }
-        harm(cex, design, findings);
+        checkHarm(cex, design, findings);
     }
 
     private static String difference(Divergence divergence, int index) {
@@ -135,22 +151,22 @@ public final class Replay {
         return difference.path() + ": spec " + difference.spec() + ", impl " + difference.impl();
     }
 
-    private static void differ(String field, Object found, Object recorded, List<String> findings) {
+    private static void reportIfDifferent(String field, Object found, Object recorded, List<String> findings) {
         if (!Objects.equals(found, recorded)) {
             findings.add(field + " is " + found + "; the file says " + recorded);
         }
     }
 
-    private static void results(Counterexample cex, Run run, List<String> findings) {
+    private static void checkResults(Counterexample cex, Run run, List<String> findings) {
         List<Step> steps = cex.steps();
         for (int i = 0; i < Math.min(steps.size(), run.results().size()); i++) {
             String found = run.results().get(i).text();
             String recorded = steps.get(i).result().text();
-            differ("the specification's result of step " + (i + 1), found, recorded, findings);
+            reportIfDifferent("the specification's result of step " + (i + 1), found, recorded, findings);
         }
     }
 
-    private void reference(Counterexample cex, Design reference, List<String> findings) {
+    private void checkReference(Counterexample cex, Design reference, List<String> findings) {
         List<Op> ops = cex.allOps();
         Run run = runner.run(cex.bounds(), reference, Compare.STATE, ops);
         Divergence divergence = run.divergence();
@@ -160,13 +176,14 @@ public final class Replay {
         }
     }
 
-    private static void harm(Counterexample cex, Design design, List<String> findings) {
+    /** Checks that the steps after the divergence do the recorded harm, and that each of them is needed for it. */
+    private static void checkHarm(Counterexample cex, Design design, List<String> findings) {
         End recorded = cex.end();
         if (recorded == null) {
             return;
         }
         List<Op> ops = recorded.steps().stream().map(Step::op).toList();
-        End found = end(cex, design, recorded);
+        End found = replayHarm(cex, design, recorded);
         if (!Objects.equals(recorded, found)) {
             findings.add("the harm is " + (found == null ? "none" : found.harm().words()) + "; the file says "
                     + recorded.harm().words());
@@ -182,8 +199,8 @@ public final class Replay {
         }
     }
 
-    private void minimal(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
-        differ("the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
+    private void checkMinimality(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
+        reportIfDifferent("the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
         if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
             return;
         }

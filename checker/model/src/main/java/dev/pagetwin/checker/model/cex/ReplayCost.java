@@ -6,8 +6,9 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Resource limits for counterexample files. Cost is model size times step count, and a short file can make either
- * large. Costs are computed, not timed, so every host accepts the same files.
+ * Estimates what it costs to replay, shrink or show a counterexample, and refuses files that would cost too much. The
+ * cost is the machine's size times the number of steps, and a short file can make either large. Costs are computed, not
+ * timed, so every host accepts the same files. The unit of time is one comparison of a tag, about 2 ns.
  */
 public final class ReplayCost {
     /** The replay limit, in tag comparisons: about a minute. */
@@ -23,15 +24,15 @@ public final class ReplayCost {
     public static final long MAX_OPERATIONS = 200_000;
 
     /** The fixed cost of a step, in tag comparisons (about 2 ns each). */
-    private static final long STEP = 20_000;
+    private static final long COST_PER_STEP = 20_000;
 
-    private static final long ENTRY = 200;
-    private static final long PAGE = 40;
+    /** The cost of comparing one PTE. */
+    private static final long COST_PER_PTE = 200;
 
-    /**
-     * A report has the states of as many steps as fit into this many {@link #rows}, and of at least
-     * {@link #MIN_STATES}.
-     */
+    /** The cost of comparing one page frame, swap slot or shmem page, without its tags. */
+    private static final long COST_PER_PAGE = 40;
+
+    /** The most table rows in a report. A report shows as many states as fit, but at least {@link #MIN_STATES}. */
     private static final long REPORT_ROWS = 60_000;
 
     private static final int MIN_STATES = 16;
@@ -50,8 +51,8 @@ public final class ReplayCost {
     static long step(Bounds b) {
         long pages = b.pages() + b.slots() + b.offsets();
         // A slot has tags only while a swap entry refers to it.
-        long withTags = b.pages() + b.offsets() + Math.min(b.slots(), b.mms() * b.vas() + b.offsets());
-        return STEP + ENTRY * b.mms() * b.vas() + pages * PAGE + withTags * b.granules();
+        long pagesWithTags = b.pages() + b.offsets() + Math.min(b.slots(), b.mms() * b.vas() + b.offsets());
+        return COST_PER_STEP + COST_PER_PTE * b.mms() * b.vas() + pages * COST_PER_PAGE + pagesWithTags * b.granules();
     }
 
     /** The cost of a {@link Replay}, in tag comparisons: two full runs, plus one per removed step. */

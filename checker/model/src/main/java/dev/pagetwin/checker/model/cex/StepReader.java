@@ -16,10 +16,20 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Parses the section between the {@code ---} separators: the description, then the steps. */
+/**
+ * Parses the middle section of a counterexample file: the description, then the steps. A step has its number, the
+ * operation, its arguments in a fixed order, and the specification's result:
+ *
+ * <pre>
+ * # A maps v0 with PROT_MTE.
+ * 1   mmap   mm=A va=v0 len=1 prot=rw mte=yes   = ok
+ * </pre>
+ */
 public final class StepReader {
-    private static final List<String> NAMES =
+    private static final List<String> OPERATION_NAMES =
             Ops.KINDS.stream().map(OpKind::name).toList();
+
+    /** Every result that a step can have, by its text. */
     private static final Map<String, Result> RESULTS = results();
 
     private final Bounds bounds;
@@ -31,7 +41,7 @@ public final class StepReader {
 
     private static Map<String, Result> results() {
         List<Result> results = new ArrayList<>(List.of(Result.OK));
-        for (int value = 0; value < 16; value++) {
+        for (int value = 0; value <= 0xf; value++) {
             results.add(new Result.Value(value));
         }
         for (Errno errno : Errno.values()) {
@@ -98,15 +108,16 @@ public final class StepReader {
         }
     }
 
+    /** Parses the line of the step whose number must be {@code expected}. */
     private Step step(Line line, int expected) throws CexException {
         Words words = line.words();
         Word number = words.next();
-        String either = expected == 1 ? "" : " or " + Printer.RULE;
+        String orSeparator = expected == 1 ? "" : " or " + Printer.RULE;
         if (number.at() > 0) {
-            throw line.error(0, "a space", "step " + expected + either);
+            throw line.error(0, "a space", "step " + expected + orSeparator);
         }
         if (!number.is(String.valueOf(expected))) {
-            throw number.unexpected("step " + expected + either);
+            throw number.unexpected("step " + expected + orSeparator);
         }
         if (expected > Texts.STEPS) {
             throw number.unexpected("at most " + Texts.STEPS + " steps");
@@ -119,12 +130,16 @@ public final class StepReader {
         return new Step(op, result(words.phrase()));
     }
 
-    /** @throws CexException if the word names no operation */
+    /**
+     * Looks up an operation by its name. The error suggests a similar name, if there is one.
+     *
+     * @throws CexException if the word names no operation
+     */
     public static OpKind kind(Word name) throws CexException {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
-            String near = name.isEnd() ? null : Suggestion.of(name.text(), NAMES);
-            throw name.unexpected("an operation" + (near == null ? ", such as " + NAMES.get(0) : ": " + near + "?"));
+            String suggestion = name.isEnd() ? null : Suggestion.of(name.text(), OPERATION_NAMES);
+            throw name.unexpected("an operation" + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
         }
         return kind;
     }
@@ -134,6 +149,7 @@ public final class StepReader {
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
+            // An argument that has an implied (default) value may be left out.
             boolean given = arg.implied() == null || words.hasKey(arg.name());
             values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
         }
@@ -143,7 +159,11 @@ public final class StepReader {
                 : op;
     }
 
-    /** @throws CexException if the phrase is no result */
+    /**
+     * Parses the result of a step.
+     *
+     * @throws CexException if the phrase is no result
+     */
     public static Result result(Word phrase) throws CexException {
         Result result = RESULTS.get(phrase.text());
         if (result == null) {

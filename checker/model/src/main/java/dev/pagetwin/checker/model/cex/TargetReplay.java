@@ -13,11 +13,12 @@ import dev.pagetwin.spec.Bounds;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The result of running a counterexample's steps, and then the cleanup, as a regression test for a design.
+ * The result of using a counterexample as a regression test for a design. The design runs the file's steps, and then
+ * reads back and frees all memory. If all components are null, the test has passed.
  *
+ * @param divergence the failure with its full text, which a file may have to cut; null if there is none
  * @param skipped why the steps do not test this design, or null if they do
- * @param failure the steps up to the divergence as the design ran them, or null
- * @param divergence the failure with its full text, which a file may have to cut; or null
+ * @param failure the steps up to the divergence as the design ran them; null if there is no failure
  */
 public record TargetReplay(
         @Nullable Divergence divergence,
@@ -30,10 +31,10 @@ public record TargetReplay(
      */
     public static TargetReplay of(Counterexample cex, Design design, Compare compare) {
         Bounds bounds = cex.bounds().withProfile(design.profile(cex.bounds().profile()));
-        Compare judged = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
+        Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         LiveRun run;
         try {
-            run = LiveRun.boot(bounds, design, judged).replaying(cex.allSteps().size());
+            run = LiveRun.boot(bounds, design, effectiveCompare).replaying(cex.allSteps().size());
         } catch (NotApplicable reason) {
             return new TargetReplay(null, reason.getMessage(), null);
         }
@@ -41,12 +42,12 @@ public record TargetReplay(
         Cleanup.end(run);
         if (!run.hasFailed()) {
             design.runEnded(/* passed= */ true);
-            return new TargetReplay(null, whyAnotherBugRun(cex, run), null);
+            return new TargetReplay(null, skipReasonOfPassingRun(cex, run), null);
         }
         Run failed = run.replayFailure(design);
         design.runEnded(/* passed= */ false);
         ReferenceBug.ruleOut(bounds, design, failed.ops());
-        if (design.failsWithoutPatch(bounds, judged, failed)) {
+        if (design.failsWithoutPatch(bounds, effectiveCompare, failed)) {
             return new TargetReplay(null, "the steps fail without the patch too", null);
         }
         Minimal unshrunk = new Minimal(failed.ops().size(), null, Minimal.Claim.UNFINISHED);
@@ -54,14 +55,14 @@ public record TargetReplay(
                 failed.failure(),
                 null,
                 Counterexample.found(
-                        cex.id(), cex.design(), cex.preset(), bounds, judged, failed, unshrunk, cex.source()));
+                        cex.id(), cex.design(), cex.preset(), bounds, effectiveCompare, failed, unshrunk, cex.source()));
     }
 
     /**
-     * If the specification refuses a step that the file took, agreement says nothing about the recorded run. Null if
-     * the results are as recorded.
+     * Says why a passing run does not count, or returns null if it does. It counts only if its steps had the recorded
+     * results. If they had others, for example because one was rejected, it never reached the recorded situation.
      */
-    private static @Nullable String whyAnotherBugRun(Counterexample cex, LiveRun run) {
+    private static @Nullable String skipReasonOfPassingRun(Counterexample cex, LiveRun run) {
         if (Counterexample.steps(run.recorded()).subList(0, cex.steps().size()).equals(cex.steps())) {
             return null;
         }

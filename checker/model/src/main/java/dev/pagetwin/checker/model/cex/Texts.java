@@ -8,7 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
-/** Character and length limits of the counterexample format. */
+/**
+ * The rules for text in a counterexample file: length limits, allowed characters, the syntax of names, and wrapping.
+ * {@link Parser} shows an example file. The parser, the printer and {@link Counterexample} share these rules, so that
+ * whatever is printed can be parsed again.
+ *
+ * <p>A <em>field</em> is a line with a name and a value. A <em>difference</em> is a line of the footer with three
+ * <em>columns</em>: a path into the state, the specification's value, and the implementation's value.
+ */
 public final class Texts {
     /** The longest line, in characters. */
     static final int LINE = 400;
@@ -31,12 +38,16 @@ public final class Texts {
     /** The longest path of a difference. With two values of {@link #SIDE} characters it fills a line. */
     static final int PATH = WIDTH - 2;
 
+    /** The longest value of the specification or the implementation in a difference. */
     static final int SIDE = 150;
 
     /** The longest name of a counterexample, design, bug or preset. */
     static final int NAME = 60;
 
+    /** The most steps in a file. */
     public static final int STEPS = 50_000;
+
+    /** The largest file: 4 MB. */
     public static final int BYTES = 1 << 22;
 
     private static final Pattern KEBAB = Pattern.compile("[a-z0-9]+(?:-[a-z0-9]+)*");
@@ -45,6 +56,7 @@ public final class Texts {
 
     private Texts() {}
 
+    /** The length in Unicode code points, which is what all limits count. */
     static int length(String text) {
         return text.codePointCount(0, text.length());
     }
@@ -103,19 +115,27 @@ public final class Texts {
     /** Rewraps each paragraph of a description that has an overlong line. */
     static List<String> description(List<String> lines) {
         List<String> description = new ArrayList<>();
-        for (int from = 0, to; from < lines.size(); from = to) {
-            to = from + 1;
-            while (to < lines.size() && isParagraph(lines.get(from)) && isParagraph(lines.get(to))) {
-                to++;
+        int start = 0;
+        while (start < lines.size()) {
+            // An empty or indented line is a paragraph of its own.
+            int end = start + 1;
+            while (end < lines.size() && isRunningText(lines.get(start)) && isRunningText(lines.get(end))) {
+                end++;
             }
-            List<String> paragraph = lines.subList(from, to);
-            int room = WIDTH - 2;
-            boolean fits = paragraph.stream().allMatch(line -> length(line) <= room);
-            String words = String.join(" ", paragraph).strip().replaceAll(" +", " ");
-            String indentation = " ".repeat(indentation(paragraph.get(0)));
-            description.addAll(fits ? paragraph : filled(indentation, words, room));
+            description.addAll(rewrappedIfTooWide(lines.subList(start, end)));
+            start = end;
         }
         return description;
+    }
+
+    private static List<String> rewrappedIfTooWide(List<String> paragraph) {
+        int room = WIDTH - "# ".length();
+        if (paragraph.stream().allMatch(line -> length(line) <= room)) {
+            return paragraph;
+        }
+        String words = String.join(" ", paragraph).strip().replaceAll(" +", " ");
+        String indentation = " ".repeat(indentation(paragraph.get(0)));
+        return filled(indentation, words, room);
     }
 
     /** How many spaces a line begins with. */
@@ -123,7 +143,7 @@ public final class Texts {
         return line.length() - line.stripLeading().length();
     }
 
-    private static boolean isParagraph(String line) {
+    private static boolean isRunningText(String line) {
         return !line.isEmpty() && !line.startsWith(" ");
     }
 
@@ -155,12 +175,12 @@ public final class Texts {
     }
 
     /** Sanitises and truncates a divergence's text for the file format. */
-    public static Divergence clean(Divergence d) {
-        List<Difference> differences = d.differences().stream()
-                .map(x -> x.hidesAmongEqualTags() ? x.brief() : x)
-                .map(x -> new Difference(column(x.path(), PATH), column(x.spec(), SIDE), column(x.impl(), SIDE)))
+    public static Divergence clean(Divergence divergence) {
+        List<Difference> differences = divergence.differences().stream()
+                .map(difference -> difference.hidesAmongEqualTags() ? difference.brief() : difference)
+                .map(difference -> new Difference(column(difference.path(), PATH), column(difference.spec(), SIDE), column(difference.impl(), SIDE)))
                 .toList();
-        return new Divergence(d.failure(), d.step(), differences, List.copyOf(d.broken()));
+        return new Divergence(divergence.failure(), divergence.step(), differences, List.copyOf(divergence.broken()));
     }
 
     /** Sanitises a column. Truncated text ends with its length and hash, to stay distinguishable. */
@@ -182,6 +202,7 @@ public final class Texts {
 
     /** Converts a design, class or preset name to the kebab case used in counterexample files. */
     public static String kebab(String text, int longest) {
+        // Splits camel case, and turns each run of other characters into a hyphen: "TagPool_2" becomes "tag-pool-2".
         String words = text.replaceAll("(?<=[a-z0-9])(?=[A-Z])", "-")
                 .toLowerCase(Locale.ROOT)
                 .replaceAll("[^a-z0-9]+", "-")

@@ -7,21 +7,37 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Recovers a counterexample from the text of a mail: strips quote prefixes, skips inline replies and surrounding text,
- * and joins rewrapped lines.
+ * Recovers a counterexample from the text of an email, where it may be quoted, commented on and rewrapped.
+ *
+ * <ol>
+ *   <li>Finds the first line, such as {@code > cex 2}. What precedes "cex" is the quote prefix.
+ *   <li>Collects the following lines that have this prefix, without it, up to the third {@code ---}. Lines that lack
+ *       the prefix are inline replies, and are skipped.
+ *   <li>Indents each line that a mail program has broken off a longer one, so that the parser joins the two again. Such
+ *       a line does not begin as the format requires at that point.
+ * </ol>
  */
 final class Unquoter {
 
     /** Matches the first line; group 1 is the quote prefix of all lines. */
-    private static final Pattern FIRST = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
+    private static final Pattern FIRST_LINE = Pattern.compile("([^\\p{L}\\p{N}]{0,40})cex ([0-9]+)(\\s.*)?");
 
     private static final String INDENTATION = " ".repeat(Texts.FIELD);
 
+    // The sections of a file. Each is numbered by how many "---" lines precede it.
+    private static final int STEPS_SECTION = 1;
+    private static final int FOOTER_SECTION = 2;
+    private static final int AFTER_FILE = 3;
+
     private final String quote;
     private final List<Lines.Row> rows = new ArrayList<>();
-    private int rules;
-    private int fields;
-    private int steps;
+
+    /** The current section, from 0 for the header. */
+    private int section;
+
+    /** The index in {@link Fields#NAMES} of the field that should come next. */
+    private int nextField;
+    private int stepsSeen;
 
     private Unquoter(String quote) {
         this.quote = quote;
@@ -31,11 +47,12 @@ final class Unquoter {
     static @Nullable Lines find(String file, String text) {
         String[] rows = text.split("\r?\n", -1);
         for (int i = 0; i < rows.length; i++) {
-            Matcher first = FIRST.matcher(rows[i]);
+            Matcher first = FIRST_LINE.matcher(rows[i]);
             if (first.matches()) {
                 Unquoter unquoter = new Unquoter(String.valueOf(first.group(1)));
-                for (int j = i; j < rows.length && unquoter.takes(rows[j], j + 1); j++) {
-                    // takes() collects the line.
+                boolean hasMore = true;
+                for (int j = i; j < rows.length && hasMore; j++) {
+                    hasMore = unquoter.consume(rows[j], j + 1);
                 }
                 return Lines.of(file, unquoter.rows);
             }
@@ -44,51 +61,65 @@ final class Unquoter {
     }
 
     /** Consumes a line of the email; false at the end of the counterexample. */
-    private boolean takes(String row, int number) {
-        String bare = quote.stripTrailing();
-        if (!row.startsWith(bare)) {
+    private boolean consume(String row, int number) {
+        String trimmedQuote = quote.stripTrailing();
+        if (!row.startsWith(trimmedQuote)) {
             // An inline reply.
             return true;
         }
-        int from = row.startsWith(quote) ? quote.length() : bare.length();
+        int from = row.startsWith(quote) ? quote.length() : trimmedQuote.length();
+        // Mail programs insert tabs, non-breaking spaces, byte order marks and zero-width spaces.
         String text = row.substring(from).replaceAll("[\\t\\u00a0]", " ").replaceAll("[\\ufeff\\u200b]", "");
         text = text.stripTrailing();
         if (text.isEmpty()) {
             return true;
         }
         String rest = text.stripLeading();
-        String joint = begins(text) ? "" : joint(rest);
+        String prefix = startsLogicalLine(text) ? "" : continuationPrefix(rest);
         rows.add(
-                joint.isEmpty()
+                prefix.isEmpty()
                         ? new Lines.Row(text, number, from)
-                        : new Lines.Row(joint + rest, number, from + text.length() - rest.length() - joint.length()));
+                        : new Lines.Row(prefix + rest, number, from + text.length() - rest.length() - prefix.length()));
         if (text.equals(Printer.RULE)) {
-            rules++;
+            section++;
         }
-        return rules < 3;
+        return section < AFTER_FILE;
     }
 
     /** The prefix that turns the rest of a rewrapped line into a continuation line. */
-    private String joint(String rest) {
-        if (rules == 1 && steps == 0) {
+    private String continuationPrefix(String rest) {
+        boolean isInDescription = section == STEPS_SECTION && stepsSeen == 0;
+        if (isInDescription) {
             return "# ";
         }
-        return rules == 2 && rest.matches("(spec|impl) .*") ? Texts.COLUMN : INDENTATION;
+        boolean startsColumnOfDifference = section == FOOTER_SECTION && rest.matches("(spec|impl) .*");
+        return startsColumnOfDifference ? Texts.COLUMN : INDENTATION;
     }
 
-    /** Whether this starts an original line, rather than continuing a rewrapped one. */
-    private boolean begins(String text) {
-        if (rows.isEmpty() || text.startsWith(rules == 2 ? "  " : Texts.COLUMN) || text.equals(Printer.RULE)) {
+    /**
+     * Whether the text is a line as the printer wrote it, not the rest of a rewrapped one. Counts the step or field
+     * that it begins.
+     */
+    private boolean startsLogicalLine(String text) {
+        boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : Texts.COLUMN);
+        if (rows.isEmpty() || isIndented || text.equals(Printer.RULE)) {
             return true;
         }
-        if (rules == 1) {
-            boolean step = text.startsWith(steps + 1 + " ");
-            steps += step ? 1 : 0;
-            return step || text.startsWith("#");
+        if (section == STEPS_SECTION) {
+            if (text.startsWith((stepsSeen + 1) + " ")) {
+                stepsSeen++;
+                return true;
+            }
+            return text.startsWith("#");
         }
-        fields += fields == Fields.NAMES.indexOf("harm") && text.startsWith("why ") ? 1 : 0;
-        boolean field = fields < Fields.NAMES.size() && text.startsWith(Fields.NAMES.get(fields) + " ");
-        fields += field ? 1 : 0;
-        return field;
+        boolean skipsOptionalHarm = nextField == Fields.NAMES.indexOf("harm") && text.startsWith("why ");
+        if (skipsOptionalHarm) {
+            nextField++;
+        }
+        boolean isNextField = nextField < Fields.NAMES.size() && text.startsWith(Fields.NAMES.get(nextField) + " ");
+        if (isNextField) {
+            nextField++;
+        }
+        return isNextField;
     }
 }

@@ -3,7 +3,11 @@ package dev.pagetwin.checker.model.cex;
 import java.util.List;
 import java.util.Map;
 
-/** A token and its position. The empty token marks the end of the line. */
+/**
+ * A token of a {@link Line}, with its position for error messages. The empty token marks the end of the line.
+ *
+ * @param at the token's offset in the line's text
+ */
 public record Word(Line line, int at, String text) {
     private static final int MAX_QUOTED_LENGTH = 40;
 

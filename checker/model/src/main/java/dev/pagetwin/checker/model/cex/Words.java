@@ -52,7 +52,11 @@ public final class Words {
         }
     }
 
-    /** The value of the next word, which has to be {@code key=value}. */
+    /**
+     * Reads the next word, which must be {@code key=value} for the key at {@code index}, and returns the value.
+     *
+     * @param keys all keys of the line in their order, so that an error can say that an earlier one is repeated
+     */
     Word value(List<String> keys, int index) throws CexException {
         String key = keys.get(index);
         Word word = next();

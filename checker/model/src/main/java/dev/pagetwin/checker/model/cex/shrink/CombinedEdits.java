@@ -9,8 +9,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink pass that removes an operation, changes an argument and replaces an id at once. A detour through fork and
- * copy-on-write ends on another page or in the child, so no single edit removes it.
+ * A shrink {@link Pass} that makes three edits at once: it changes an argument, replaces one id (a process, address,
+ * frame or slot) by another, and removes a step. Some detours need that. One through fork and copy-on-write ends on
+ * another page or in the child, so no single edit removes it.
+ *
+ * <p>Each method makes one of the edits in every way, and hands the result to the next. All return whether
+ * {@link ShortestRun} accepted a candidate.
  */
 final class CombinedEdits {
     private final Values values;
@@ -20,54 +24,56 @@ final class CombinedEdits {
     }
 
     boolean run(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             for (OpKind.Arg arg : Values.args(best, i)) {
                 if (!Simplicity.isId(arg)) {
-                    taken |= changed(best, i, arg);
+                    accepted |= tryEachValue(best, i, arg);
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
-    private boolean changed(ShortestRun best, int place, OpKind.Arg arg) {
-        boolean taken = false;
+    private boolean tryEachValue(ShortestRun best, int place, OpKind.Arg arg) {
+        boolean accepted = false;
         for (@Nullable Object value : values.alternatives(best, place, arg)) {
             if (Values.has(best, place, arg)) {
                 Op op = Edit.with(best.ops().get(place), arg, value);
-                taken |= merged(best, Edit.with(best.ops(), place, op));
+                accepted |= tryEachMerge(best, Edit.with(best.ops(), place, op));
             }
         }
-        return taken;
+        return accepted;
     }
 
-    private static boolean merged(ShortestRun best, List<Op> changed) {
-        boolean taken = shortened(best, changed);
-        List<Id> ids = Edit.ids(changed);
+    private static boolean tryEachMerge(ShortestRun best, List<Op> edited) {
+        boolean accepted = tryEachRemoval(best, edited);
+        List<Id> ids = Edit.ids(edited);
         for (Id from : ids) {
             for (Id to : ids) {
                 if (!from.equals(to) && from.getClass() == to.getClass()) {
-                    taken |= shortened(best, Edit.merged(changed, from, to));
+                    accepted |= tryEachRemoval(best, Edit.merged(edited, from, to));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
-    /** Tries the list as is, without each operation, and with two mms exchanged after the removed operation. */
-    private static boolean shortened(ShortestRun best, List<Op> changed) {
-        boolean taken = best.offer(changed);
-        List<Id> mms = Edit.ids(changed).stream().filter(MmId.class::isInstance).toList();
-        for (int i = 0; i < changed.size() && !best.exhausted(); i++) {
-            List<Op> before = changed.subList(0, i);
-            List<Op> after = changed.subList(i + 1, changed.size());
-            taken |= best.offer(joined(before, after));
+    /**
+     * Tries the steps as they are, and without each one. Also tries exchanging two processes after the removed step.
+     */
+    private static boolean tryEachRemoval(ShortestRun best, List<Op> edited) {
+        boolean accepted = best.offer(edited);
+        List<Id> mms = Edit.ids(edited).stream().filter(MmId.class::isInstance).toList();
+        for (int i = 0; i < edited.size() && !best.exhausted(); i++) {
+            List<Op> before = edited.subList(0, i);
+            List<Op> after = edited.subList(i + 1, edited.size());
+            accepted |= best.offer(joined(before, after));
             for (int mm = 1; mm < mms.size(); mm++) {
-                taken |= best.offer(joined(before, Edit.swapped(after, mms.get(0), mms.get(mm))));
+                accepted |= best.offer(joined(before, Edit.swapped(after, mms.get(0), mms.get(mm))));
             }
         }
-        return taken;
+        return accepted;
     }
 
     private static List<Op> joined(List<Op> before, List<Op> after) {

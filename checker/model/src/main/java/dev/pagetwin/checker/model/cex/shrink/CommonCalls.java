@@ -23,8 +23,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Shrink pass that puts munmap or exit in the place of a rarer call, even if that costs steps. A leak that ends in
- * {@code MADV_FREE} looks like a bug of {@code MADV_FREE}, although every program that frees memory has it.
+ * A shrink pass that replaces a rare system call by munmap or exit, even if that costs steps. This keeps a
+ * counterexample from blaming the wrong call: a leak that ends in {@code MADV_FREE} looks like a bug of
+ * {@code MADV_FREE}, although every program that frees memory may have it.
  */
 final class CommonCalls {
     /** The calls and accesses of an ordinary program. */
@@ -61,7 +62,10 @@ final class CommonCalls {
         return kind.actor() == Actor.PROGRAM && !COMMON.contains(kind.type());
     }
 
-    /** Replaces one rare call, if the failure remains. The run gets no further call, and at most {@code maxSteps}. */
+    /**
+     * Replaces one rare call, if the failure remains, and returns whether it did. The run may not gain a call, nor grow
+     * beyond {@code maxSteps}.
+     */
     boolean replaceOne(ShortestRun best, int maxSteps) {
         best.avoidRareCalls();
         List<Op> ops = best.ops();
@@ -73,24 +77,24 @@ final class CommonCalls {
         return false;
     }
 
-    /** Tries the new call at each place from the first step of the rare call to its last. */
+    /** Removes all steps of the rare call, and tries a munmap or exit at each position where one of them was. */
     private boolean replace(ShortestRun best, int rareStep, int maxSteps) {
         List<Op> ops = best.ops();
-        List<Integer> firstSteps = simplicity.calls(ops).firstSteps();
-        Integer call = firstSteps.get(rareStep);
+        List<Integer> callStartOfStep = simplicity.calls(ops).firstSteps();
+        Integer callStart = callStartOfStep.get(rareStep);
         List<Op> rest = new ArrayList<>();
-        int lastPlace = 0;
+        int lastPosition = 0;
         for (int step = 0; step < ops.size(); step++) {
-            if (firstSteps.get(step).equals(call)) {
-                lastPlace = rest.size();
+            if (callStartOfStep.get(step).equals(callStart)) {
+                lastPosition = rest.size();
             } else {
                 rest.add(ops.get(step));
             }
         }
-        for (int place = lastPlace; place >= call; place--) {
-            for (List<Op> unmapping : unmappings(rest.subList(0, place), Edit.ids(ops))) {
+        for (int position = lastPosition; position >= callStart; position--) {
+            for (List<Op> unmapping : unmappingCalls(rest.subList(0, position), Edit.ids(ops))) {
                 List<Op> candidate = new ArrayList<>(rest);
-                candidate.addAll(place, unmapping);
+                candidate.addAll(position, unmapping);
                 if (best.offerCommoner(candidate, maxSteps)) {
                     return true;
                 }
@@ -100,7 +104,7 @@ final class CommonCalls {
     }
 
     /** The steps of each munmap, and then of each exit, that can follow these steps. */
-    private List<List<Op>> unmappings(List<Op> before, List<Id> ids) {
+    private List<List<Op>> unmappingCalls(List<Op> before, List<Id> ids) {
         Machine machine = Machine.boot(bounds);
         for (Op op : before) {
             machine = op.apply(machine).machine();
@@ -127,9 +131,11 @@ final class CommonCalls {
     private List<Op> withZaps(Op call, MmId mm, Machine before) {
         List<Op> steps = new ArrayList<>();
         Machine machine = before;
-        for (Op next = call; next.guard(machine) == null && steps.size() <= bounds.vas() + 1; next = new Zap(mm)) {
+        Op next = call;
+        while (next.guard(machine) == null && steps.size() <= bounds.vas() + 1) {
             steps.add(next);
             machine = next.apply(machine).machine();
+            next = new Zap(mm);
         }
         return steps;
     }

@@ -4,50 +4,50 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shrink passes that remove operations. */
+/** Shrink passes that remove steps. Each is a {@link Pass}, and returns whether one of its candidates was accepted. */
 final class Drop {
     /** The longest list of which all triples are tried. */
-    private static final int TRIPLES = 14;
+    private static final int MAX_LENGTH_FOR_TRIPLES = 14;
 
     private Drop() {}
 
     /** Removes halves, quarters and so on down to single operations, starting at the end. */
     static boolean chunks(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int chunk = Math.max(1, best.size() / 2); chunk >= 1; chunk /= 2) {
             int end = best.size();
             while (end > 0 && !best.exhausted()) {
                 int start = Math.max(0, end - chunk);
-                taken |= best.offer(without(best.ops(), start, end));
+                accepted |= best.offer(without(best.ops(), start, end));
                 end = Math.min(start, best.size());
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Removes any contiguous range, since a detour must go as a whole. */
     static boolean ranges(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int length = 2; length < best.size() && best.isShort(); length++) {
             for (int start = 0; start + length <= best.size() && !best.exhausted(); start++) {
-                taken |= best.offer(without(best.ops(), start, start + length));
+                accepted |= best.offer(without(best.ops(), start, start + length));
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Removes any two or three operations, since a call and its later steps depend on each other. */
     static boolean smallGroups(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             for (int j = i + 1; j < best.size() && !best.exhausted(); j++) {
-                taken |= best.offer(without(best.ops(), List.of(j, i)));
-                for (int k = j + 1; k < best.size() && best.size() <= TRIPLES; k++) {
-                    taken |= best.offer(without(best.ops(), List.of(k, j, i)));
+                accepted |= best.offer(without(best.ops(), List.of(j, i)));
+                for (int k = j + 1; k < best.size() && best.size() <= MAX_LENGTH_FOR_TRIPLES; k++) {
+                    accepted |= best.offer(without(best.ops(), List.of(k, j, i)));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     private static List<Op> without(List<Op> ops, int start, int end) {

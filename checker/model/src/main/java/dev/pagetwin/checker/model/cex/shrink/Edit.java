@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Non-destructive edits of operation lists. */
+/**
+ * Edits of steps and of lists of steps, for the shrink passes. Each returns a copy. An <em>id</em> is an argument that
+ * names an object: a process, address, frame, slot, file offset or swap device.
+ */
 final class Edit {
     private Edit() {}
 
@@ -24,6 +27,7 @@ final class Edit {
             if (!(raced.race() instanceof PteRace race)) {
                 return new Raced(map(raced.alone(), change), raced.race());
             }
+            // A race has no argument list. Its process and address are mapped as those of a stand-in Load.
             Load place = (Load) map(new Load(race.mm(), race.va()), change);
             return new Raced(
                     map(raced.alone(), change),
@@ -31,14 +35,14 @@ final class Edit {
         }
         OpKind kind = Ops.kindOf(op);
         List<@Nullable Object> values = new ArrayList<>();
-        boolean same = true;
+        boolean isUnchanged = true;
         for (OpKind.Arg arg : kind.args()) {
             Object old = arg.of(op);
             Object value = change.apply(arg, old);
-            same &= value == old;
+            isUnchanged &= value == old;
             values.add(value);
         }
-        return same ? op : kind.make(values);
+        return isUnchanged ? op : kind.make(values);
     }
 
     /** The operation with one value replaced. */

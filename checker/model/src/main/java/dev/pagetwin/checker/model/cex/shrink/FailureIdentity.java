@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The failure that shrinking must preserve.
+ * Says when two failures count as the same. Shrinking accepts a smaller run only if its failure has this identity, so
+ * that it does not slip from one bug to another.
  *
  * @param failure the failure class
  * @param broken the properties that must be violated; others may be too

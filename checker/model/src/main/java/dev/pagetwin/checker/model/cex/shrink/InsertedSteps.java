@@ -11,14 +11,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink pass that inserts an operation, or substitutes it for one or two others. A different route to the failure may
- * make other steps redundant. Tries only operations whose preconditions hold.
+ * A shrink {@link Pass} that inserts a new step, or puts it in the place of one or two others. That opens a different
+ * route to the failure, on which other steps may be redundant. Only steps that the specification accepts at that point
+ * are tried.
  */
 final class InsertedSteps {
-    private static final int SIMPLEST = 1;
+    /** An inserted step gets only the simplest value of each argument that is not an id. */
+    private static final int ONE_VALUE = 1;
 
-    /** Covers both values of a boolean. */
-    private static final int BOTH = 2;
+    /** A step that replaces a pair gets the two simplest values, which covers both values of a boolean. */
+    private static final int TWO_VALUES = 2;
 
     private final Bounds bounds;
     private final Simplicity simplicity;
@@ -29,18 +31,18 @@ final class InsertedSteps {
     }
 
     boolean run(ShortestRun best) {
-        boolean taken = best.isShort() && around(best, best.ops());
+        boolean accepted = best.isShort() && tryInsertions(best, best.ops());
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<Op> rest = new ArrayList<>(best.ops());
             rest.remove(i);
-            taken |= around(best, rest);
+            accepted |= tryInsertions(best, rest);
         }
-        return taken || pairs(best);
+        return accepted || tryReplacingPairs(best);
     }
 
     /** Replaces two adjacent operations with one, such as a write fault that skips the zero page. */
-    private boolean pairs(ShortestRun best) {
-        boolean taken = false;
+    private boolean tryReplacingPairs(ShortestRun best) {
+        boolean accepted = false;
         for (int i = 0; i + 1 < best.size() && best.isShort(); i++) {
             List<Op> ops = best.ops();
             List<Op> before = ops.subList(0, i);
@@ -49,63 +51,64 @@ final class InsertedSteps {
             for (Op op : before) {
                 machine = op.apply(machine).machine();
             }
-            for (Op op : pool(ops, BOTH)) {
+            for (Op op : candidateSteps(ops, TWO_VALUES)) {
                 if (op.guard(machine) == null) {
                     List<Op> candidate = new ArrayList<>(before);
                     candidate.add(op);
                     candidate.addAll(after);
-                    taken |= best.offer(candidate);
+                    accepted |= best.offer(candidate);
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Tries each candidate operation at each position. */
-    private boolean around(ShortestRun best, List<Op> rest) {
-        boolean taken = false;
-        List<Op> pool = pool(best.ops(), SIMPLEST);
+    private boolean tryInsertions(ShortestRun best, List<Op> rest) {
+        boolean accepted = false;
+        List<Op> candidates = candidateSteps(best.ops(), ONE_VALUE);
         Machine machine = Machine.boot(bounds);
         for (int place = 0; place <= rest.size() && !best.exhausted(); place++) {
-            for (Op op : pool) {
+            for (Op op : candidates) {
                 if (op.guard(machine) == null) {
                     List<Op> candidate = new ArrayList<>(rest);
                     candidate.add(place, op);
-                    taken |= best.offer(candidate);
+                    accepted |= best.offer(candidate);
                 }
             }
             if (place < rest.size()) {
                 machine = rest.get(place).apply(machine).machine();
             }
         }
-        return taken;
+        return accepted;
     }
 
-    /** All operations on the ids in use, with the {@code simplest} simplest values of each other argument. */
-    private List<Op> pool(List<Op> ops, int simplest) {
+    /** All steps on the ids that {@code ops} use, with so many of the simplest values of each other argument. */
+    private List<Op> candidateSteps(List<Op> ops, int valuesPerArgument) {
         List<Id> ids = Edit.ids(ops);
-        List<Op> pool = new ArrayList<>();
+        List<Op> candidates = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            List<List<@Nullable Object>> rows = List.of(List.of());
+            // Build the Cartesian product of the arguments' values, one argument at a time.
+            List<List<@Nullable Object>> argumentLists = List.of(List.of());
             for (OpKind.Arg arg : kind.args()) {
                 List<List<@Nullable Object>> longer = new ArrayList<>();
-                for (List<@Nullable Object> row : rows) {
-                    for (@Nullable Object value : values(arg, ids, simplest)) {
-                        List<@Nullable Object> next = new ArrayList<>(row);
+                for (List<@Nullable Object> arguments : argumentLists) {
+                    for (@Nullable Object value : values(arg, ids, valuesPerArgument)) {
+                        List<@Nullable Object> next = new ArrayList<>(arguments);
                         next.add(value);
                         longer.add(next);
                     }
                 }
-                rows = longer;
+                argumentLists = longer;
             }
-            rows.forEach(row -> pool.add(kind.make(row)));
+            argumentLists.forEach(arguments -> candidates.add(kind.make(arguments)));
         }
-        return pool;
+        return candidates;
     }
 
-    private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int simplest) {
+    private List<? extends @Nullable Object> values(OpKind.Arg arg, List<Id> ids, int valuesPerArgument) {
         if (!Simplicity.isId(arg)) {
-            return simplicity.values(arg).stream().limit(simplest).toList();
+            return simplicity.values(arg).stream().limit(valuesPerArgument).toList();
         }
         return ids.stream().filter(arg.type()::isInstance).toList();
     }

@@ -13,14 +13,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The size of a trace. Every accepted edit reduces it, so shrinking terminates. Ids are counted rather than summed
- * because their numbers are arbitrary; renumbering by first use minimises {@code order}.
+ * How complex a run is. The components are compared in their order, and the smaller measure is the simpler run. Every
+ * edit that {@link ShortestRun#offer} accepts lowers the measure, so shrinking terminates.
  *
- * @param length the number of operations
- * @param ids the number of distinct ids
- * @param weight the sum of the ranks of all other values; a null id counts as 1, and a race by its moment and address
- * @param overlaps how far the calls race, or 0 while that is not counted
- * @param order the concatenated sort keys of the operations
+ * @param length the number of steps
+ * @param ids the number of distinct processes, addresses, frames and so on. Their numbers are arbitrary, and affect
+ *     only {@code order}
+ * @param weight the sum of the {@link Simplicity} ranks of all other arguments. A missing id adds 1. A race adds more
+ *     the later it comes and the higher its address is
+ * @param overlaps how much the steps of different calls interleave, or 0 while that is not counted
+ * @param order the sort keys of all steps, concatenated. This makes one order of independent steps the canonical one
  */
 record Measure(int length, int ids, long weight, int overlaps, List<Integer> order) implements Comparable<Measure> {
     private static final Comparator<Measure> SMALLER_FIRST = Comparator.comparingInt(Measure::length)

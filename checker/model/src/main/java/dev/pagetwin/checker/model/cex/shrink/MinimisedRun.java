@@ -7,10 +7,10 @@ import java.util.List;
 /**
  * The result of shrinking.
  *
- * @param ops the remaining operations; the last one fails
+ * @param ops the remaining steps; the last one fails
  * @param run their results
  * @param trials the number of runs used
- * @param from the original length, which a run that has taken munmap or exit for a rarer call may exceed
+ * @param from the original number of steps. The result can have more, if {@link CommonCalls} replaced a call
  * @param exhausted whether the budget ran out, so the result may not be minimal
  */
 public record MinimisedRun(List<Op> ops, Run run, long trials, int from, boolean exhausted) {}

@@ -5,9 +5,16 @@ import dev.pagetwin.spec.op.Op;
 import java.util.List;
 
 /**
- * Shrinks a failing list of operations to fewer steps, fewer ids, simpler values, fewer races and a canonical order,
- * preserving the failure. Of two runs with equally many calls, it prefers munmap or exit to a rarer call, even if that
- * costs a step. Deterministic, and idempotent unless the budget runs out.
+ * Shrinks a failing run to one that is easier to read and has the same failure. Each {@link Pass} proposes edited runs,
+ * and {@link ShortestRun} keeps those that still fail and have a smaller {@link Measure}.
+ *
+ * <ol>
+ *   <li>Run the cheap passes until none makes progress.
+ *   <li>Try the expensive passes, and then {@link CommonCalls}. After any progress, go back to step 1.
+ *   <li>Reorder steps so that calls interleave as little as the failure allows.
+ * </ol>
+ *
+ * <p>The result is deterministic. Shrinking it again changes nothing, unless the budget ran out.
  */
 public final class Minimiser {
     private Minimiser() {}
@@ -49,33 +56,33 @@ public final class Minimiser {
                 inserted::run,
                 new CombinedEdits(values)::run);
         CommonCalls common = new CommonCalls(bounds, simplicity);
-        boolean again = true;
-        while (again && !best.exhausted()) {
-            again = runEach(cheap, best) || first(expensive, best) || common.replaceOne(best, maxSteps);
+        boolean madeProgress = true;
+        while (madeProgress && !best.exhausted()) {
+            madeProgress = runEach(cheap, best) || runUntilProgress(expensive, best) || common.replaceOne(best, maxSteps);
         }
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
         List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);
         if (best.isShort()) {
             best.avoidRaces();
         }
-        again = best.hasRace();
-        while (again && !best.exhausted()) {
-            again = runEach(untangling, best) || best.hasRace() && inserted.run(best);
+        boolean keepsUntangling = best.hasRace();
+        while (keepsUntangling && !best.exhausted()) {
+            keepsUntangling = runEach(untangling, best) || (best.hasRace() && inserted.run(best));
         }
         return new MinimisedRun(best.ops(), best.run(), best.trials(), ops.size(), best.exhausted());
     }
 
     /** Runs all passes; returns whether any made progress. */
     private static boolean runEach(List<Pass> passes, ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (Pass pass : passes) {
-            taken |= !best.exhausted() && pass.run(best);
+            accepted |= !best.exhausted() && pass.run(best);
         }
-        return taken;
+        return accepted;
     }
 
     /** Runs passes until one makes progress. */
-    private static boolean first(List<Pass> passes, ShortestRun best) {
+    private static boolean runUntilProgress(List<Pass> passes, ShortestRun best) {
         return passes.stream().anyMatch(pass -> !best.exhausted() && pass.run(best));
     }
 }

@@ -17,8 +17,11 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shrink passes that rename ids. A renaming can hide the failure (the first mm is special, and ranges must stay
- * contiguous), so each is tested like any other edit.
+ * Shrink passes that renumber ids: processes, addresses, frames, slots, file offsets and swap devices. Each is a
+ * {@link Pass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since the
+ * first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
+ *
+ * <p>To <em>merge</em> two ids is to replace one by the other.
  */
 final class Rename {
     private Rename() {}
@@ -27,30 +30,30 @@ final class Rename {
     static boolean byFirstUse(ShortestRun best) {
         List<Class<? extends Id>> types =
                 List.of(MmId.class, Va.class, Pfn.class, SlotId.class, Offset.class, SwapDeviceId.class);
-        boolean taken = best.offer(renamed(best.ops(), Set.copyOf(types)));
+        boolean accepted = best.offer(renamed(best.ops(), Set.copyOf(types)));
         for (Class<? extends Id> type : types) {
-            taken |= best.offer(renamed(best.ops(), Set.of(type)));
+            accepted |= best.offer(renamed(best.ops(), Set.of(type)));
         }
-        return taken;
+        return accepted;
     }
 
     private static List<Op> renamed(List<Op> ops, Set<Class<? extends Id>> types) {
-        Map<Id, Id> names = new HashMap<>();
+        Map<Id, Id> newIds = new HashMap<>();
         Map<Class<?>, Integer> used = new HashMap<>();
         for (Id id : Edit.ids(ops)) {
             if (types.contains(id.getClass())) {
                 int index = used.getOrDefault(id.getClass(), 0);
                 used.put(id.getClass(), index + 1);
-                names.put(id, withIndex(id, index));
+                newIds.put(id, withIndex(id, index));
             }
         }
         return ops.stream()
-                .map(op -> Edit.map(op, (arg, old) -> name(names, old)))
+                .map(op -> Edit.map(op, (arg, old) -> newValue(newIds, old)))
                 .toList();
     }
 
-    private static @Nullable Object name(Map<Id, Id> names, @Nullable Object old) {
-        return old instanceof Id id ? names.getOrDefault(id, id) : old;
+    private static @Nullable Object newValue(Map<Id, Id> newIds, @Nullable Object old) {
+        return old instanceof Id id ? newIds.getOrDefault(id, id) : old;
     }
 
     /** The id of the same type with this number. */
@@ -72,37 +75,38 @@ final class Rename {
 
     /** Merges or exchanges two ids throughout the trace. */
     static boolean pairs(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (Id from : Edit.ids(best.ops())) {
             if (best.exhausted()) {
                 break;
             }
-            for (Id to : lower(from, Edit.ids(best.ops()))) {
+            for (Id to : lowerIds(from, Edit.ids(best.ops()))) {
                 if (!best.exhausted()) {
-                    taken |= best.offer(Edit.merged(best.ops(), from, to));
-                    taken |= best.offer(Edit.swapped(best.ops(), from, to));
+                    accepted |= best.offer(Edit.merged(best.ops(), from, to));
+                    accepted |= best.offer(Edit.swapped(best.ops(), from, to));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Merges or exchanges two ids within a range: it may not matter which process runs a step. */
     static boolean inRanges(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int start = 0; start < best.size() && best.isShort(); start++) {
             for (int end = start + 1; end <= best.size(); end++) {
                 for (Id from : Edit.ids(best.ops())) {
-                    for (Id to : lower(from, Edit.ids(best.ops()))) {
-                        taken |= inRange(best, start, end, ops -> Edit.merged(ops, from, to));
-                        taken |= inRange(best, start, end, ops -> Edit.swapped(ops, from, to));
+                    for (Id to : lowerIds(from, Edit.ids(best.ops()))) {
+                        accepted |= inRange(best, start, end, ops -> Edit.merged(ops, from, to));
+                        accepted |= inRange(best, start, end, ops -> Edit.swapped(ops, from, to));
                     }
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
+    /** Offers the best run with the change applied to its steps from {@code start} up to {@code end}. */
     private static boolean inRange(ShortestRun best, int start, int end, UnaryOperator<List<Op>> change) {
         if (end > best.size() || best.exhausted()) {
             return false;
@@ -114,16 +118,18 @@ final class Rename {
     }
 
     /** The lower ids of the same type: those in use, plus one representative unused id. */
-    private static List<Id> lower(Id id, List<Id> used) {
+    private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();
-        boolean spare = true;
+        boolean needsUnusedId = true;
         for (int index = 0; index < id.index(); index++) {
             Id other = withIndex(id, index);
-            boolean known = used.contains(other);
-            if (known || spare) {
+            boolean isUsed = used.contains(other);
+            if (isUsed || needsUnusedId) {
                 lower.add(other);
             }
-            spare &= known;
+            if (!isUsed) {
+                needsUnusedId = false;
+            }
         }
         return lower;
     }

@@ -5,7 +5,10 @@ import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Shrink passes that reorder steps. Independent steps are sorted by mm and operation. */
+/**
+ * Shrink passes that reorder steps. Each is a {@link Pass}, and returns whether one of its candidates was accepted.
+ * They bring independent steps into the order of {@link Simplicity#key}, and keep the steps of one call together.
+ */
 final class Reorder {
     private final Simplicity simplicity;
 
@@ -15,42 +18,46 @@ final class Reorder {
 
     /** Moves an operation ahead of one that sorts after it. Long traces only swap neighbours. */
     boolean run(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int to = 0; to < best.size(); to++) {
             int farthest = best.isShort() ? best.size() : Math.min(best.size(), to + 2);
             for (int from = to + 1; from < Math.min(farthest, best.size()) && !best.exhausted(); from++) {
                 List<Op> ops = best.ops();
                 if (Measure.compare(simplicity.key(ops.get(from)), simplicity.key(ops.get(to))) < 0) {
-                    taken |= best.offer(moved(ops, from, to));
+                    accepted |= best.offer(moved(ops, from, to));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Moves any operation to any position, which may make others redundant. */
     static boolean anywhere(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int from = 0; from < best.size() && best.isShort(); from++) {
             for (int to = 0; to < best.size() && !best.exhausted(); to++) {
                 if (from < best.size()) {
-                    taken |= best.offer(moved(best.ops(), from, to));
+                    accepted |= best.offer(moved(best.ops(), from, to));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
-    /** Moves the adjacent steps of one call together, which can end a race that no move of a single step ends. */
+    /**
+     * Moves the adjacent steps of one call as a block. That can end an interleaving that no move of a single step ends.
+     */
     boolean wholeCalls(ShortestRun best) {
         List<Op> ops = best.ops();
         StepGroups calls = simplicity.calls(ops);
         if (calls.overlaps() == 0) {
             return false;
         }
-        List<Integer> firstSteps = calls.firstSteps();
-        for (int from = 0, end = 1; end <= ops.size(); end++) {
-            if (end == ops.size() || !firstSteps.get(end).equals(firstSteps.get(from))) {
+        List<Integer> callOfStep = calls.firstSteps();
+        int from = 0;
+        for (int end = 1; end <= ops.size(); end++) {
+            boolean blockEndsHere = end == ops.size() || !callOfStep.get(end).equals(callOfStep.get(from));
+            if (blockEndsHere) {
                 if (end - from > 1 && moveAnywhere(best, from, end)) {
                     return true;
                 }

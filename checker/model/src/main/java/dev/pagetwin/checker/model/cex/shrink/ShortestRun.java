@@ -9,39 +9,47 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The smallest failing trace so far. Accepts smaller candidates with the same failure. */
+/**
+ * Holds the best failing run that the {@link Minimiser} has so far. Shrink passes read its steps, edit them, and
+ * {@link #offer} the result. This class runs each such candidate, and adopts it if it has the same failure and a
+ * smaller {@link Measure}. Each run of a candidate is one <em>trial</em>, and counts against the budget.
+ */
 final class ShortestRun {
     /** The longest list for which passes may take quadratic time. */
-    private static final int SHORT = 40;
+    private static final int MAX_SHORT_LENGTH = 40;
 
     /** Longer candidates are not remembered, so that long traces do not fill the memory. */
-    private static final int REMEMBERED = 64;
+    private static final int MAX_REMEMBERED_LENGTH = 64;
 
     private final Trial trial;
-    private final FailureIdentity keep;
+    private final FailureIdentity wantedFailure;
     private final Simplicity simplicity;
     private final ShrinkBudget budget;
+
+    /** Candidates that were not accepted, so that they are not run again. */
     private final Set<List<Op>> refused = new HashSet<>();
 
     private long trials;
     private boolean exhausted;
     private boolean avoidsRaces;
     private boolean avoidsRareCalls;
+
+    /** The best run so far. */
     private Run run;
     private Measure measure;
 
-    ShortestRun(List<Op> ops, Trial trial, FailureIdentity keep, Simplicity simplicity, ShrinkBudget budget) {
+    ShortestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, Simplicity simplicity, ShrinkBudget budget) {
         this.trial = trial;
-        this.keep = keep;
+        this.wantedFailure = wantedFailure;
         this.simplicity = simplicity;
         this.budget = budget;
         this.trials = 1;
         this.run = trial.run(ops);
-        if (!keep.keeps(run.divergence())) {
+        if (!wantedFailure.keeps(run.divergence())) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
         this.measure = Measure.of(run.ops(), simplicity, avoidsRaces);
-        strip();
+        dropRejectedStepsOfBestRun();
     }
 
     /** From now on, of two runs that are otherwise as simple, the one whose calls race less is the smaller. */
@@ -54,7 +62,7 @@ final class ShortestRun {
     /** From now on, no run is accepted that has more rare calls: see {@link CommonCalls}. */
     void avoidRareCalls() {
         avoidsRareCalls = true;
-        // A candidate that was refused for its length may still have a commoner call.
+        // A candidate that was refused as too long may now be accepted for having fewer rare calls.
         refused.clear();
     }
 
@@ -63,8 +71,8 @@ final class ShortestRun {
         return measure.overlaps() > 0;
     }
 
-    private void strip() {
-        Run stripped = stripped(run);
+    private void dropRejectedStepsOfBestRun() {
+        Run stripped = dropRejectedSteps(run);
         if (stripped != run) {
             run = stripped;
             measure = Measure.of(run.ops(), simplicity, avoidsRaces);
@@ -81,7 +89,7 @@ final class ShortestRun {
 
     /** Whether passes may take quadratic time. */
     boolean isShort() {
-        return size() <= SHORT;
+        return size() <= MAX_SHORT_LENGTH;
     }
 
     Run run() {
@@ -106,15 +114,15 @@ final class ShortestRun {
         if (found == null) {
             return false;
         }
-        Run stripped = stripped(found);
-        Measure smaller = Measure.of(stripped.ops(), simplicity, avoidsRaces);
-        boolean isRarer = avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
-        if (smaller.compareTo(measure) >= 0 || isRarer) {
+        Run stripped = dropRejectedSteps(found);
+        Measure candidateMeasure = Measure.of(stripped.ops(), simplicity, avoidsRaces);
+        boolean hasMoreRareCalls = avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
+        if (candidateMeasure.compareTo(measure) >= 0 || hasMoreRareCalls) {
             refuse(candidate);
             return false;
         }
         run = stripped;
-        measure = smaller;
+        measure = candidateMeasure;
         return true;
     }
 
@@ -124,7 +132,7 @@ final class ShortestRun {
         if (found == null) {
             return false;
         }
-        Run stripped = stripped(found);
+        Run stripped = dropRejectedSteps(found);
         List<Op> steps = stripped.ops();
         if (steps.size() > maxSteps
                 || CommonCalls.countRare(steps) >= CommonCalls.countRare(ops())
@@ -148,7 +156,7 @@ final class ShortestRun {
         }
         trials++;
         Run found = trial.run(candidate);
-        if (keep.keeps(found.divergence())) {
+        if (wantedFailure.keeps(found.divergence())) {
             return found;
         }
         refuse(candidate);
@@ -157,13 +165,13 @@ final class ShortestRun {
 
     /** Caches a refusal. It stays valid while the measure is the same and the best trace only gets smaller. */
     private void refuse(List<Op> candidate) {
-        if (candidate.size() <= REMEMBERED) {
+        if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
             refused.add(List.copyOf(candidate));
         }
     }
 
     /** Removes operations that the specification rejected, which are no-ops, if the failure remains. */
-    private Run stripped(Run found) {
+    private Run dropRejectedSteps(Run found) {
         Run shortest = found;
         while (true) {
             List<Op> rest = withoutRejected(shortest);
@@ -175,6 +183,7 @@ final class ShortestRun {
         }
     }
 
+    /** The steps of a run without those that the specification rejected. The last step, which fails, always stays. */
     static List<Op> withoutRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;

@@ -21,10 +21,13 @@ import java.util.Objects;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Ranks argument values for shrinking; rank 0 is the simplest. */
+/**
+ * Defines which argument values and which steps count as simpler, for shrinking. The <em>rank</em> of a value is its
+ * position among the argument's values, and rank 0 is the simplest.
+ */
 final class Simplicity {
     /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
-    private static final Set<String> LAST_FIRST = Set.of("mte", "prot");
+    private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
 
     /** Calls that continue in later steps. They sort late, to stay next to those steps. */
     private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
@@ -44,14 +47,14 @@ final class Simplicity {
             if (a.name().equals("tagalloc")) {
                 addFailNth(domain);
             }
-            if (LAST_FIRST.contains(a.name())) {
+            if (RANKED_IN_REVERSE.contains(a.name())) {
                 Collections.reverse(domain);
             }
             return domain;
         });
     }
 
-    /** Adds each nth in rising order, so that the rank of a value is about twice its nth. */
+    /** Adds the values that make the nth allocation fail, alone or with all later ones. A lower n is simpler. */
     private static void addFailNth(List<@Nullable Object> domain) {
         domain.add(Op.Alloc.failsAt(1));
         for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
@@ -89,8 +92,10 @@ final class Simplicity {
     List<Integer> key(Op op) {
         OpKind kind = Ops.kindOf(op);
         List<Integer> key = new ArrayList<>();
+        // The first element is the process. The loop below sets it, if the operation has one.
         key.add(Integer.MAX_VALUE);
-        key.add(Ops.KINDS.indexOf(kind) + (MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0));
+        int penalty = MULTI_STEP_CALLS.contains(kind.type()) ? Ops.KINDS.size() : 0;
+        key.add(Ops.KINDS.indexOf(kind) + penalty);
         for (OpKind.Arg arg : kind.args()) {
             int rank = rank(arg, op);
             key.add(rank);

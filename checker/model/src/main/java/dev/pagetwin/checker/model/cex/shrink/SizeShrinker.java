@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
+import java.util.function.Function;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -47,32 +48,44 @@ import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * The first stage of shrinking, for a run at a real size: drops whole rounds, pages, calls and kinds of step, and
- * lowers each bound as far as the failure stays. What remains shows the size that the bug needs. The {@link Minimiser}
- * is too slow for this.
+ * The first stage of shrinking, for a failing run that is long or has a large machine. The {@link Minimiser}, which
+ * edits single steps, is too slow for those. What remains shows the size that the bug needs.
+ *
+ * <p>{@link #shrink} repeats three things until none helps:
+ *
+ * <ol>
+ *   <li>It drops whole groups of steps, such as all steps on one address: see {@link StepGroupings}.
+ *   <li>It renumbers processes, addresses, frames and slots, so that they fit a smaller machine.
+ *   <li>It lowers each bound of the machine, such as the number of slots, by bisection.
+ * </ol>
+ *
+ * <p>Each edit is kept only if the run still has the same failure. The effort is limited by a budget of <em>work</em>.
+ * Its unit is the comparison of one <em>entry</em> of the machine's state, such as a PTE or a slot. The budget is
+ * renewed whenever the run has become clearly smaller.
  */
 public final class SizeShrinker {
     /** Beyond so many steps, changing single steps and arguments takes minutes, and makes the run no easier to read. */
     public static final int LONG_RUN = 150;
 
-    /** The work that shrinking may do without getting clearly smaller, in entries compared: some seconds. */
-    private static final long WORK = 80_000_000;
+    /** The work that shrinking may do without making the run clearly smaller. It takes some seconds. */
+    private static final long WORK_BUDGET = 80_000_000;
 
     /**
-     * A run is clearly smaller once its steps times its entries have fallen by one in so many. So the whole work grows
-     * only with their logarithm.
+     * A run is clearly smaller once its size, steps times entries, has fallen by one part in so many. So the total work
+     * grows only with the logarithm of the size.
      */
     private static final int PROGRESS_ONE_IN = 5;
 
-    /** The cost of a step itself, in entries compared. */
+    /** The work of taking a step, apart from comparing the states. */
     private static final int STEP_WORK = 100;
 
+    /** The additional work of comparing a page frame on a large machine. */
     private static final int FRAME_WORK = 2;
 
-    /** A brief step looks at about one entry in so many. */
+    /** A brief step is one after which only quick checks run. They look at about one entry in so many. */
     private static final int BRIEF_ONE_IN = 16;
 
-    /** The last steps of a trial get every check. */
+    /** So many steps at the end of a candidate get every check. The steps before them are brief. */
     private static final int THOROUGH_STEPS = 4;
 
     /** Runs up to these sizes are readable as they are. */
@@ -80,44 +93,55 @@ public final class SizeShrinker {
 
     private static final int TINY_GRANULES = 4;
 
-    /** One bound. A spare page and slot let the search for the user-visible effect go on. */
-    private record Bound(ToIntFunction<Bounds> value, int least, BiFunction<Bounds, Integer, Bounds> with) {}
+    // How finely dropGroups may divide the groups. Finer chunks take more trials.
+    private static final int FEW_CHUNKS = 8;
+    private static final int MORE_CHUNKS = 16;
+    private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
 
-    private static final List<Bound> BOUNDS = List.of(
-            new Bound(Bounds::granules, 1, Bounds::withGranules),
-            new Bound(Bounds::mms, 1, (b, mms) -> b.withSizes(mms, b.vas(), b.slots())),
-            new Bound(Bounds::devices, 1, Bounds::withDevices),
-            new Bound(
+    /**
+     * One bound of the machine that can be lowered.
+     *
+     * @param value reads the bound
+     * @param least its lowest useful value. Frames and slots keep a spare one, which the later search for the failure's
+     *     user-visible effect needs
+     * @param resize returns a copy of the bounds with another value
+     */
+    private record Dimension(ToIntFunction<Bounds> value, int least, BiFunction<Bounds, Integer, Bounds> resize) {}
+
+    private static final List<Dimension> DIMENSIONS = List.of(
+            new Dimension(Bounds::granules, 1, Bounds::withGranules),
+            new Dimension(Bounds::mms, 1, (b, mms) -> b.withSizes(mms, b.vas(), b.slots())),
+            new Dimension(Bounds::devices, 1, Bounds::withDevices),
+            new Dimension(
                     Bounds::order,
                     0,
-                    (b, order) -> b.withOrder(order)
-                            .withCont(b.cont() == 0 ? 0 : Math.min(b.cont(), Math.max(2, 1 << order)))),
-            new Bound(Bounds::slots, 2, (b, slots) -> b.withSizes(b.mms(), b.vas(), slots)),
-            new Bound(
+                    SizeShrinker::withFolioOrder),
+            new Dimension(Bounds::slots, 2, (b, slots) -> b.withSizes(b.mms(), b.vas(), slots)),
+            new Dimension(
                     b -> b.vas() / b.contPtes(),
                     1,
                     (b, blocks) -> b.withSizes(b.mms(), blocks * b.contPtes(), b.slots())),
-            new Bound(Bounds::offsets, 0, Bounds::withOffsets),
-            new Bound(SizeShrinker::tagBlocks, 1, SizeShrinker::withTagBlocks),
-            new Bound(Bounds::pages, 2, Bounds::withPages));
+            new Dimension(Bounds::offsets, 0, Bounds::withOffsets),
+            new Dimension(SizeShrinker::tagBlocks, 1, SizeShrinker::withTagBlocks),
+            new Dimension(Bounds::pages, 2, Bounds::withPages));
 
     private final Design design;
     private final Compare compare;
-    private final FailureIdentity keep;
+    private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
     private final Stop stop;
     private SizedRun best;
-    private long workLeft = WORK;
+    private long workLeft = WORK_BUDGET;
     private long sizeAtLastProgress;
 
     /** @param allowed the operations that the result may use */
     public SizeShrinker(
-            SizedRun failing, Design design, Compare compare, FailureIdentity keep, Predicate<Op> allowed, Stop stop) {
+            SizedRun failing, Design design, Compare compare, FailureIdentity wantedFailure, Predicate<Op> allowed, Stop stop) {
         this.best = failing;
         this.sizeAtLastProgress = sizeOf(failing);
         this.design = design;
         this.compare = compare;
-        this.keep = keep;
+        this.wantedFailure = wantedFailure;
         this.allowed = allowed;
         this.stop = stop;
     }
@@ -128,13 +152,14 @@ public final class SizeShrinker {
     }
 
     /**
-     * Runs the {@link Minimiser} as the second stage, with as much work.
+     * Runs the {@link Minimiser} as the second stage, with a fresh budget of work. A run that is still longer than
+     * {@link #LONG_RUN} gets none.
      *
      * @throws Unsupported if the failure does not repeat
      */
     public MinimisedRun minimise() {
         Bounds bounds = best.bounds();
-        workLeft = best.ops().size() > LONG_RUN ? 0 : WORK;
+        workLeft = best.ops().size() > LONG_RUN ? 0 : WORK_BUDGET;
         Trial trial = ops -> {
             charge(bounds, ops.size(), 0);
             Run run =
@@ -143,15 +168,18 @@ public final class SizeShrinker {
         };
         try {
             return Minimiser.minimise(
-                    bounds, best.ops(), keep, trial, ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
+                    bounds, best.ops(), wantedFailure, trial, ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
     }
 
-    /** The code without a patch may have another bug of the same identity. */
+    /**
+     * Whether the run has the wanted failure. If the design is a patch, a failure that also occurs without the patch is
+     * another bug, and does not count.
+     */
     private boolean isWanted(Bounds bounds, Run run) {
-        return keep.keeps(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
+        return wantedFailure.keeps(run.divergence()) && !design.failsWithoutPatch(bounds, compare, run);
     }
 
     /** Returns a run with the same failure at its last step. A replay with every check may find the failure earlier. */
@@ -159,39 +187,40 @@ public final class SizeShrinker {
         offer(best.withOnlyTheLastRace());
         offer(new SizedRun(
                 best.bounds(), best.ops().stream().map(Raced::without).toList()));
-        // The profile of a preset is a part of what its name says, but that of a stress run is drawn.
+        // A small preset keeps the swap device that its name implies. A stress run drew its device at random.
         if (ModelSize.isLarge(best.bounds())) {
             offer(best.onSynchronousDevice());
         }
         SizedRun before = null;
-        boolean isFirstTurn = true;
+        boolean isFirstPass = true;
         while (best != before) {
             before = best;
-            // Where single pages cannot go, trying each takes the whole budget. So the cheap passes come first.
-            dropGroups(this::groupByRound, 16);
-            dropGroups(this::groupByTags, 8);
-            dropGroups(this::groupByAddress, 8);
-            dropGroups(this::groupByKind, Integer.MAX_VALUE);
-            dropGroups(this::groupByPage, 16);
+            // Coarse passes come first: trying each page alone can use up the budget without any gain.
+            dropGroups(StepGroupings::byRound, MORE_CHUNKS);
+            dropGroups(StepGroupings::byTags, FEW_CHUNKS);
+            dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
+            dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
+            dropGroups(StepGroupings::byPage, MORE_CHUNKS);
             dropRaces();
             if (best.bounds().order() > 0 && best.bounds().cont() == 0) {
                 offer(best.withFoliosAsPages());
             }
-            if (isFirstTurn) {
-                // On a huge machine the passes above have had only a few trials, and a smaller one makes theirs cheap.
-                workLeft = WORK;
-                isFirstTurn = false;
+            if (isFirstPass) {
+                // On a huge machine, the passes above may have spent the budget on a few trials. Renew it, so that the
+                // machine can shrink and make all later trials cheap.
+                workLeft = WORK_BUDGET;
+                isFirstPass = false;
             }
             renumber();
-            BOUNDS.forEach(this::lower);
+            DIMENSIONS.forEach(this::lowerBound);
             while (best.bounds().cont() > 2 && best.bounds().regions().isEmpty() && offer(best.withHalvedBlocks())) {
                 renumber();
             }
             if (best == before) {
-                dropGroups(this::groupByAddress, Integer.MAX_VALUE);
-                dropGroups(this::groupByPage, Integer.MAX_VALUE);
-                dropGroups(this::groupByCall, Integer.MAX_VALUE);
-                dropGroups(() -> IntStream.range(0, best.ops().size()).toArray(), Integer.MAX_VALUE);
+                dropGroups(StepGroupings::byAddress, DOWN_TO_SINGLE_GROUPS);
+                dropGroups(StepGroupings::byPage, DOWN_TO_SINGLE_GROUPS);
+                dropGroups(StepGroupings::byCall, DOWN_TO_SINGLE_GROUPS);
+                dropGroups(StepGroupings::byStep, DOWN_TO_SINGLE_GROUPS);
             }
         }
         return best;
@@ -199,125 +228,37 @@ public final class SizeShrinker {
 
     // ---- steps
 
-    /** Numbers the addresses by first use. A step without an address goes with the one before it. */
-    private int[] groupByAddress() {
-        Map<Va, Integer> groups = new HashMap<>();
-        int[] groupOfStep = new int[best.ops().size()];
-        int group = 0;
-        for (int i = 0; i < groupOfStep.length; i++) {
-            Op op = Raced.without(best.ops().get(i));
-            for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-                if (arg.of(op) instanceof Va va) {
-                    group = groups.computeIfAbsent(va, key -> 1 + groups.size());
-                }
-            }
-            // Every page needs the VMA and the process.
-            if (op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Fork) {
-                group = 0;
-            }
-            groupOfStep[i] = group;
-        }
-        return groupOfStep;
-    }
-
     /**
-     * Numbers the pages by first use. An address holds a new page after each fault that allocates one, so a long run
-     * has many.
+     * Tries to remove each half of the groups, then each quarter, and so on, always starting at the end.
+     *
+     * @param grouping gives the group of each step of a run
+     * @param maxChunks stops the halving once the groups would be divided into more chunks than this
      */
-    private int[] groupByPage() {
-        int[] addressOfStep = groupByAddress();
-        int[] pageAtAddress = new int[count(addressOfStep)];
-        int[] groupOfStep = new int[addressOfStep.length];
-        int pages = 0;
-        for (int i = 0; i < groupOfStep.length; i++) {
-            Op op = Raced.without(best.ops().get(i));
-            boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
-            if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
-                pageAtAddress[addressOfStep[i]] = ++pages;
-            }
-            groupOfStep[i] = pageAtAddress[addressOfStep[i]];
-        }
-        return groupOfStep;
-    }
-
-    /** A round of a stress run, or a case of an exhaustive run, ends when it has freed all its pages. */
-    private int[] groupByRound() {
-        return groupUntil((before, after) -> holdsPages(before) && !holdsPages(after));
-    }
-
-    private static boolean holdsPages(Machine m) {
-        return !m.folios().isEmpty() || m.slots().any(slot -> slot.state() != SlotState.FREE);
-    }
-
-    /** A call ends when nothing is in progress. A part of one would leave a lock held. */
-    private int[] groupByCall() {
-        return groupUntil((before, after) ->
-                !after.mms().any(mm -> mm.call() != null) && !after.folios().any(Finishing::isBusy));
-    }
-
-    /** Numbers stretches of steps. Each ends with a step whose states before and after match. */
-    private int[] groupUntil(BiPredicate<Machine, Machine> ends) {
-        int[] groupOfStep = new int[best.ops().size()];
-        Machine m = Machine.boot(best.bounds());
-        int group = 0;
-        for (int i = 0; i < groupOfStep.length; i++) {
-            groupOfStep[i] = group;
-            Machine before = m;
-            m = best.ops().get(i).apply(m).machine();
-            if (ends.test(before, m)) {
-                group++;
-            }
-        }
-        return groupOfStep;
-    }
-
-    /** Joins the addresses that get the same tags. Those whose tags no other address gets form the last group. */
-    private int[] groupByTags() {
-        int[] addressOfStep = groupByAddress();
-        List<List<Op>> stores = Stream.<List<Op>>generate(ArrayList::new)
-                .limit(count(addressOfStep))
-                .toList();
-        for (int i = 0; i < addressOfStep.length; i++) {
-            Op op = Raced.without(best.ops().get(i));
-            if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
-                stores.get(addressOfStep[i]).add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
-            }
-        }
-        Bag<List<Op>> addresses = Bags.mutable.withAll(stores);
-        List<List<Op>> commonestFirst = stores.stream()
-                .distinct()
-                .filter(tags -> tags.isEmpty() || addresses.occurrencesOf(tags) > 1)
-                .sorted(Comparator.comparingInt(
-                        tags -> tags.isEmpty() ? Integer.MIN_VALUE : -addresses.occurrencesOf(tags)))
-                .toList();
-        return Arrays.stream(addressOfStep)
-                .map(address -> commonestFirst.indexOf(stores.get(address)))
-                .map(group -> group < 0 ? commonestFirst.size() : group)
-                .toArray();
-    }
-
-    private int[] groupByKind() {
-        List<OpKind> kinds =
-                best.ops().stream().map(op -> Ops.kindOf(op)).distinct().toList();
-        return best.ops().stream().mapToInt(op -> kinds.indexOf(Ops.kindOf(op))).toArray();
-    }
-
-    /** Removes halves, quarters and so on of the groups, starting at the end, down to so many parts. */
-    private void dropGroups(Supplier<int[]> grouping, int mostParts) {
-        int[] groups = grouping.get();
-        for (int chunk = (count(groups) + 1) / 2; chunk >= 1 && count(groups) / chunk <= mostParts; chunk /= 2) {
-            for (int end = count(groups); end > 0 && workLeft > 0; end = Math.min(end - chunk, count(groups))) {
-                List<Op> rest = new ArrayList<>();
-                for (int i = 0; i < groups.length; i++) {
-                    if (groups[i] < end - chunk || groups[i] >= end) {
-                        rest.add(best.ops().get(i));
-                    }
+    private void dropGroups(Function<SizedRun, int[]> grouping, int maxChunks) {
+        int[] groupOfStep = grouping.apply(best);
+        int groups = StepGroupings.count(groupOfStep);
+        for (int chunk = (groups + 1) / 2; chunk >= 1 && groups / chunk <= maxChunks; chunk /= 2) {
+            int end = groups;
+            while (end > 0 && workLeft > 0) {
+                int start = end - chunk;
+                if (offer(withoutGroups(groupOfStep, start, end))) {
+                    groupOfStep = grouping.apply(best);
+                    groups = StepGroupings.count(groupOfStep);
                 }
-                if (offer(new SizedRun(best.bounds(), rest))) {
-                    groups = grouping.get();
-                }
+                end = Math.min(start, groups);
             }
         }
+    }
+
+    /** The best run without the steps of the groups from {@code start} up to, but not including, {@code end}. */
+    private SizedRun withoutGroups(int[] groupOfStep, int start, int end) {
+        List<Op> rest = new ArrayList<>();
+        for (int i = 0; i < groupOfStep.length; i++) {
+            if (groupOfStep[i] < start || groupOfStep[i] >= end) {
+                rest.add(best.ops().get(i));
+            }
+        }
+        return new SizedRun(best.bounds(), rest);
     }
 
     /** Takes the races out of each half of the run, then of each quarter, and of each eighth. */
@@ -332,12 +273,11 @@ public final class SizeShrinker {
         }
     }
 
-    private static int count(int[] groups) {
-        return Arrays.stream(groups).max().orElse(0) + 1;
-    }
-
     // ---- sizes
 
+    /**
+     * Closes the gaps between the ids of each type. If that loses the failure, tries to shift them all down instead.
+     */
     private void renumber() {
         int folio = 1 << best.bounds().order();
         for (Class<? extends Id> type : List.of(MmId.class, Va.class, Pfn.class, SlotId.class)) {
@@ -348,28 +288,37 @@ public final class SizeShrinker {
         }
     }
 
-    /** Tries the least value, which most bugs allow, and then bisects. */
-    private void lower(Bound bound) {
-        int tooLow = bound.least() - 1;
-        int tried = bound.least();
-        while (tried > tooLow && tried < bound.value().applyAsInt(best.bounds()) && workLeft > 0) {
-            Bounds lower = with(bound, tried);
+    /**
+     * Lowers one bound as far as the failure remains. Tries the least value, which most bugs allow, and then bisects.
+     */
+    private void lowerBound(Dimension dimension) {
+        int tooLow = dimension.least() - 1;
+        int tried = dimension.least();
+        while (tried > tooLow && tried < dimension.value().applyAsInt(best.bounds()) && workLeft > 0) {
+            Bounds lower = boundsWith(dimension, tried);
             if (lower == null || design.skipReason(lower) != null || !offer(best.within(lower))) {
                 tooLow = tried;
             }
-            tried = (tooLow + bound.value().applyAsInt(best.bounds())) / 2;
+            tried = (tooLow + dimension.value().applyAsInt(best.bounds())) / 2;
         }
     }
 
-    /** Null if the value contradicts another bound. */
-    private @Nullable Bounds with(Bound bound, int value) {
+    /** The best run's bounds with one of them changed. Null if the new value contradicts another bound. */
+    private @Nullable Bounds boundsWith(Dimension dimension, int value) {
         try {
-            return bound.with().apply(best.bounds(), value);
+            return dimension.resize().apply(best.bounds(), value);
         } catch (IllegalArgumentException e) {
             return null;
         }
     }
 
+    /** Sets the largest folio order, and shrinks a contpte block to fit into such a folio, though not below 2 PTEs. */
+    private static Bounds withFolioOrder(Bounds bounds, int order) {
+        int contPtes = bounds.cont() == 0 ? 0 : Math.min(bounds.cont(), Math.max(2, 1 << order));
+        return bounds.withOrder(order).withCont(contPtes);
+    }
+
+    /** The number of blocks of dynamic tag storage, or 0 unless the machine has exactly one region of it. */
     private static int tagBlocks(Bounds bounds) {
         return bounds.regions().size() == 1
                 ? bounds.regions().get(0).tagPages() / bounds.regions().get(0).blockPages()
@@ -396,7 +345,7 @@ public final class SizeShrinker {
         best = new SizedRun(candidate.bounds(), stripped == null ? run.ops() : stripped.ops());
         if (sizeOf(best) < sizeAtLastProgress - sizeAtLastProgress / PROGRESS_ONE_IN) {
             sizeAtLastProgress = sizeOf(best);
-            workLeft = WORK;
+            workLeft = WORK_BUDGET;
         }
         return true;
     }
@@ -405,16 +354,21 @@ public final class SizeShrinker {
         return (long) run.ops().size() * ModelSize.entries(run.bounds());
     }
 
+    /**
+     * Deducts the estimated work of one run from the budget. Of its steps, {@code briefSteps} get only quick checks.
+     */
     private void charge(Bounds bounds, int steps, int briefSteps) {
-        long state = ModelSize.entries(bounds) + bounds.granules() / BRIEF_ONE_IN;
+        long comparisonWork = ModelSize.entries(bounds) + bounds.granules() / BRIEF_ONE_IN;
         if (ModelSize.isLarge(bounds)) {
             // Frames cost several times as much as empty PTEs and slots, the more so in large folios.
-            state += (long) bounds.pages() * (FRAME_WORK + bounds.order());
+            comparisonWork += (long) bounds.pages() * (FRAME_WORK + bounds.order());
         }
-        long work = (long) steps * STEP_WORK + briefSteps * state / BRIEF_ONE_IN + (steps - briefSteps) * state;
-        workLeft -= ModelSize.isLarge(bounds) || bounds.granules() > TINY_GRANULES ? work * design.stepCost() : work;
+        long work = (long) steps * STEP_WORK + briefSteps * comparisonWork / BRIEF_ONE_IN + (steps - briefSteps) * comparisonWork;
+        boolean countsDesignSpeed = ModelSize.isLarge(bounds) || bounds.granules() > TINY_GRANULES;
+        workLeft -= countsDesignSpeed ? work * design.stepCost() : work;
     }
 
+    /** Runs a candidate if the budget allows. Returns null unless it has the wanted failure. */
     private @Nullable Run attempt(SizedRun candidate) {
         if (stop.requested()) {
             workLeft = 0;

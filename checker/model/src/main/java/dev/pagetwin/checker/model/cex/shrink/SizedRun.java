@@ -22,7 +22,13 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Steps with the bounds that they run in, and the edits that change both. */
+/**
+ * The steps of a run together with the size of its machine. The methods are the edits with which {@link SizeShrinker}
+ * moves a run to a smaller machine. An edit only proposes a run: the caller checks whether it still fails.
+ *
+ * <p>An <em>id</em> is an argument that names an object, such as a process, address, frame or slot. The <em>domain</em>
+ * of an argument is the list of its legal values on a machine, with null last if the argument may be null.
+ */
 public record SizedRun(Bounds bounds, List<Op> ops) {
     /** The run without the races of all steps but the last. */
     SizedRun withOnlyTheLastRace() {
@@ -31,8 +37,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     /**
-     * The steps in other bounds. A number that no longer fits becomes the highest that does, and a large folio its
-     * first page.
+     * Fits the steps to other bounds. A value that no longer fits becomes the highest that does. A step is dropped if
+     * one of its arguments has no value left. Without large folios, the fault of one becomes that of its first page.
      */
     SizedRun within(Bounds other) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
@@ -41,11 +47,11 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             Op op = original instanceof Large.Fault fault && other.order() == 0
                     ? new Fault(fault.mm(), fault.va(), /* write= */ true, fault.page())
                     : original;
-            boolean exists = true;
+            boolean hasValueForEachArgument = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-                exists &= domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
+                hasValueForEachArgument &= domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
             }
-            if (exists) {
+            if (hasValueForEachArgument) {
                 Op clamped = Edit.map(
                         op,
                         (arg, old) -> clamp(
@@ -59,13 +65,14 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
-        int last = domain.size() - (arg.nullable() ? 2 : 1);
+        int highestIndex = domain.size() - (arg.nullable() ? 2 : 1);
         boolean fits = value instanceof Id id
-                ? id.index() <= last
+                ? id.index() <= highestIndex
                 : value == null || value instanceof Op.Alloc || domain.contains(value);
-        return fits ? value : domain.get(last);
+        return fits ? value : domain.get(highestIndex);
     }
 
+    /** If the value is a frame of tag storage, returns the corresponding frame in the other bounds' tag storage. */
     private @Nullable Object movedWithTagStorage(@Nullable Object value, Bounds other) {
         if (value instanceof Pfn frame
                 && bounds.regions().size() == 1
@@ -77,6 +84,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return value;
     }
 
+    /** Shortens the step's range, if it has one, so that it ends within the address space and the file. */
     private static Op withLengthInRange(Op op, Bounds bounds) {
         int room = bounds.vas();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
@@ -90,11 +98,11 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         int longest = room;
         return Edit.map(
                 op,
-                (arg, old) -> (arg.name().equals("len") || arg.name().equals("size"))
-                                && old instanceof Integer length
-                                && length > longest
-                        ? longest
-                        : old);
+                (arg, old) -> isLength(arg) && old instanceof Integer length && length > longest ? longest : old);
+    }
+
+    private static boolean isLength(OpKind.Arg arg) {
+        return arg.name().equals("len") || arg.name().equals("size");
     }
 
     /** The run on a synchronous swap device, where a swap-out takes two steps fewer. */
@@ -105,10 +113,10 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return new SizedRun(bounds.withProfile(synchronous), ops);
     }
 
-    /** The run without large folios: what it does to any page of one, it does to the first. */
+    /** The run without large folios. Every address moves to the first page of its folio. */
     SizedRun withFoliosAsPages() {
-        int firstOfFolio = -(1 << bounds.order());
-        return renumbered(Va.class, index -> index & firstOfFolio).within(bounds.withOrder(0));
+        int folioAlignmentMask = -(1 << bounds.order());
+        return renumbered(Va.class, index -> index & folioAlignmentMask).within(bounds.withOrder(0));
     }
 
     /**
@@ -124,6 +132,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return new SizedRun(bounds, scaled).within(smaller);
     }
 
+    /** The value of one argument of a step, on the machine with halved blocks. */
     private @Nullable Object halved(Op op, OpKind.Arg arg, @Nullable Object value) {
         if (value instanceof Id id && (id instanceof Va || id instanceof Pfn || id instanceof SlotId)) {
             return Rename.withIndex(id, halved(id.index()));
@@ -132,7 +141,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             return Math.max(1, order - 1);
         }
         if (value instanceof Integer length
-                && (arg.name().equals("len") || arg.name().equals("size"))) {
+                && isLength(arg)) {
             int start = Edit.ids(List.of(op)).stream()
                     .filter(Va.class::isInstance)
                     .mapToInt(Id::index)
@@ -143,6 +152,11 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return value;
     }
 
+    /**
+     * Maps an address, frame or slot to its place once blocks are half as long. Places near either end of a block keep
+     * their distance to that end, and the others meet in the middle. For a block of 8, the offsets 0 to 7 become 0, 1,
+     * 2, 2, 2, 2, 2, 3.
+     */
     private int halved(int index) {
         int block = bounds.cont();
         int offset = index % block;
@@ -150,16 +164,19 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return index / block * (block / 2) + newOffset;
     }
 
-    /** The ids of one type without the gaps between them. They move in aligned groups of this size. */
-    SizedRun compacted(Class<? extends Id> type, int group) {
+    /**
+     * Renumbers the ids of one type so that no gaps remain. They move in aligned groups, which keeps folios whole: with
+     * groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
+     */
+    SizedRun compacted(Class<? extends Id> type, int groupSize) {
         int[] used =
-                indices(type).map(index -> index / group).distinct().sorted().toArray();
-        return renumbered(type, index -> Arrays.binarySearch(used, index / group) * group + index % group);
+                indices(type).map(index -> index / groupSize).distinct().sorted().toArray();
+        return renumbered(type, index -> Arrays.binarySearch(used, index / groupSize) * groupSize + index % groupSize);
     }
 
     /** The ids of one type moved down together, which keeps their distances and their alignment to this size. */
-    SizedRun shifted(Class<? extends Id> type, int group) {
-        int lowest = indices(type).min().orElse(0) / group * group;
+    SizedRun shifted(Class<? extends Id> type, int groupSize) {
+        int lowest = indices(type).min().orElse(0) / groupSize * groupSize;
         return renumbered(type, index -> index - lowest);
     }
 
@@ -168,14 +185,15 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
     }
 
     private SizedRun renumbered(Class<? extends Id> type, IntUnaryOperator newIndex) {
-        return new SizedRun(
-                bounds,
-                ops.stream()
-                        .map(op -> Edit.map(
-                                op,
-                                (arg, old) -> old instanceof Id id && type.isInstance(id)
-                                        ? Rename.withIndex(id, newIndex.applyAsInt(id.index()))
-                                        : old))
-                        .toList());
+        List<Op> renumbered = new ArrayList<>();
+        for (Op op : ops) {
+            renumbered.add(Edit.map(op, (arg, old) -> {
+                if (old instanceof Id id && type.isInstance(id)) {
+                    return Rename.withIndex(id, newIndex.applyAsInt(id.index()));
+                }
+                return old;
+            }));
+        }
+        return new SizedRun(bounds, List.copyOf(renumbered));
     }
 }

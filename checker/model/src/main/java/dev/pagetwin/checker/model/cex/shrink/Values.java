@@ -14,10 +14,17 @@ import java.util.Objects;
 import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Shrink passes that change argument values. */
+/**
+ * Shrink passes that change the values of arguments. Each is a {@link Pass}: it offers edited runs to the
+ * {@link ShortestRun}, and returns whether one was accepted. {@link Simplicity} ranks the values, from 0 for the
+ * simplest.
+ *
+ * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #has} whether the
+ * step at an index still has the argument that they are changing.
+ */
 final class Values {
     /** The number of simplest values tried, in addition to half the current rank and the rank below it. */
-    private static final int FEW = 16;
+    private static final int SIMPLEST_VALUES_TRIED = 16;
 
     private final Simplicity simplicity;
 
@@ -26,31 +33,31 @@ final class Values {
     }
 
     /** The arguments of the operation at an index; empty if out of range. */
-    static List<OpKind.Arg> args(ShortestRun best, int place) {
-        return place < best.size() ? Ops.kindOf(best.ops().get(place)).args() : List.of();
+    static List<OpKind.Arg> args(ShortestRun best, int index) {
+        return index < best.size() ? Ops.kindOf(best.ops().get(index)).args() : List.of();
     }
 
     /** Whether the operation at an index still has this argument; the trace may have changed. */
-    static boolean has(ShortestRun best, int place, OpKind.Arg arg) {
-        return args(best, place).contains(arg);
+    static boolean has(ShortestRun best, int index, OpKind.Arg arg) {
+        return args(best, index).contains(arg);
     }
 
     /** The values to try, simplest first, excluding the current one. */
-    List<@Nullable Object> alternatives(ShortestRun best, int place, OpKind.Arg arg) {
+    List<@Nullable Object> alternatives(ShortestRun best, int index, OpKind.Arg arg) {
         List<@Nullable Object> candidates = simplicity.values(arg);
-        if (!has(best, place, arg)) {
+        if (!has(best, index, arg)) {
             return List.of();
         }
-        int own = simplicity.rank(arg, best.ops().get(place));
+        int currentRank = simplicity.rank(arg, best.ops().get(index));
         TreeSet<Integer> ranks = new TreeSet<>();
-        for (int rank = 0; rank < Math.min(candidates.size(), FEW); rank++) {
+        for (int rank = 0; rank < Math.min(candidates.size(), SIMPLEST_VALUES_TRIED); rank++) {
             ranks.add(rank);
         }
-        ranks.add(own / 2);
-        ranks.add(Math.max(0, own - 1));
+        ranks.add(currentRank / 2);
+        ranks.add(Math.max(0, currentRank - 1));
         List<@Nullable Object> values = new ArrayList<>();
         for (int rank : ranks) {
-            if (rank != own) {
+            if (rank != currentRank) {
                 values.add(candidates.get(rank));
             }
         }
@@ -59,38 +66,39 @@ final class Values {
 
     /** Changes one argument to a simpler value, or one that makes later steps redundant. */
     boolean singleArguments(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             for (OpKind.Arg arg : args(best, i)) {
                 for (@Nullable Object value : alternatives(best, i, arg)) {
                     if (has(best, i, arg) && !best.exhausted()) {
-                        taken |= best.offer(
-                                Edit.with(best.ops(), i, Edit.with(best.ops().get(i), arg, value)));
+                        Op changed = Edit.with(best.ops().get(i), arg, value);
+                        accepted |= best.offer(Edit.with(best.ops(), i, changed));
                     }
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     /** Drops a race, or moves it to an earlier moment or a lower address. */
     static boolean races(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             if (best.ops().get(i) instanceof Raced raced) {
-                int place = i;
-                taken |= simpler(raced).stream().anyMatch(op -> best.offer(Edit.with(best.ops(), place, op)));
+                int index = i;
+                accepted |= simplerRaces(raced).stream().anyMatch(op -> best.offer(Edit.with(best.ops(), index, op)));
             }
         }
-        return taken;
+        return accepted;
     }
 
-    private static List<Op> simpler(Raced raced) {
+    /** The step without its race, and then with each simpler race. */
+    private static List<Op> simplerRaces(Raced raced) {
         if (!(raced.race() instanceof PteRace race)) {
             return List.of(raced.alone(), new Raced(raced.alone(), new LockRace(1)));
         }
         List<Op> simpler = new ArrayList<>(List.of(raced.alone()));
-        for (int number = 1; number <= Math.min(FEW, race.number()); number++) {
+        for (int number = 1; number <= Math.min(SIMPLEST_VALUES_TRIED, race.number()); number++) {
             for (int va : List.of(0, race.va().index() / 2, race.va().index())) {
                 for (boolean beforeWrite : List.of(true, race.beforeWrite())) {
                     simpler.add(new Raced(
@@ -103,31 +111,31 @@ final class Values {
 
     /** Changes two arguments of one operation, such as a page fault's page and write flag. */
     boolean argumentPairs(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<OpKind.Arg> args = args(best, i);
             for (int first = 0; first < args.size(); first++) {
                 for (int second = first + 1; second < args.size(); second++) {
-                    taken |= argumentPairs(best, i, args.get(first), args.get(second));
+                    accepted |= argumentPairs(best, i, args.get(first), args.get(second));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
-    private boolean argumentPairs(ShortestRun best, int place, OpKind.Arg first, OpKind.Arg second) {
-        boolean taken = false;
+    private boolean argumentPairs(ShortestRun best, int index, OpKind.Arg first, OpKind.Arg second) {
+        boolean accepted = false;
         List<Id> used = Edit.ids(best.ops());
-        for (@Nullable Object firstValue : alternatives(best, place, first)) {
-            for (@Nullable Object other : alternatives(best, place, second)) {
-                boolean known = introducesNoId(firstValue, used) && introducesNoId(other, used);
-                if (known && has(best, place, first) && has(best, place, second) && !best.exhausted()) {
-                    Op op = Edit.with(Edit.with(best.ops().get(place), first, firstValue), second, other);
-                    taken |= best.offer(Edit.with(best.ops(), place, op));
+        for (@Nullable Object firstValue : alternatives(best, index, first)) {
+            for (@Nullable Object secondValue : alternatives(best, index, second)) {
+                boolean usesOnlyKnownIds = introducesNoId(firstValue, used) && introducesNoId(secondValue, used);
+                if (usesOnlyKnownIds && has(best, index, first) && has(best, index, second) && !best.exhausted()) {
+                    Op op = Edit.with(Edit.with(best.ops().get(index), first, firstValue), second, secondValue);
+                    accepted |= best.offer(Edit.with(best.ops(), index, op));
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     private static boolean introducesNoId(@Nullable Object value, List<Id> used) {
@@ -136,18 +144,18 @@ final class Values {
 
     /** Replaces all occurrences of an argument value together, such as a tag that is stored and later checked. */
     boolean everywhere(ShortestRun best) {
-        boolean taken = false;
+        boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
             for (OpKind.Arg arg : args(best, i)) {
                 for (@Nullable Object value : alternatives(best, i, arg)) {
                     if (!Simplicity.isId(arg) && has(best, i, arg) && !best.exhausted()) {
-                        taken |= best.offer(
+                        accepted |= best.offer(
                                 replaced(best.ops(), arg, arg.of(best.ops().get(i)), value));
                     }
                 }
             }
         }
-        return taken;
+        return accepted;
     }
 
     private static List<Op> replaced(List<Op> ops, OpKind.Arg sample, @Nullable Object from, @Nullable Object to) {

@@ -1,0 +1,178 @@
+package dev.pagetwin.checker.model.cex.shrink;
+
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.Run;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.SlotState;
+import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.access.Fault;
+import dev.pagetwin.spec.op.access.Stg;
+import dev.pagetwin.spec.op.access.TagHeap;
+import dev.pagetwin.spec.op.access.TagRange;
+import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.op.catalog.Ops;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.op.fork.Fork;
+import dev.pagetwin.spec.op.large.Large;
+import dev.pagetwin.spec.op.shmem.Shmem;
+import dev.pagetwin.spec.op.vma.Mmap;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.Region;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.checkerframework.checker.nullness.qual.Nullable;
+import org.eclipse.collections.api.bag.Bag;
+import org.eclipse.collections.api.factory.Bags;
+
+/**
+ * Ways to divide the steps of a run into groups that belong together, so that {@link SizeShrinker} can drop many steps
+ * in one trial. Each method returns an array with the group of each step. Groups are numbered from 0.
+ */
+final class StepGroupings {
+    private StepGroupings() {}
+
+    /** The number of groups in the result of one of the other methods. */
+    static int count(int[] groupOfStep) {
+        return Arrays.stream(groupOfStep).max().orElse(0) + 1;
+    }
+
+    /** One group for each step. */
+    static int[] byStep(SizedRun run) {
+        return IntStream.range(0, run.ops().size()).toArray();
+    }
+
+    /**
+     * One group for each address, numbered from 1 by first use. A step without an address goes with the step before it.
+     * Group 0 has the steps that create VMAs and processes.
+     */
+    static int[] byAddress(SizedRun run) {
+        Map<Va, Integer> groups = new HashMap<>();
+        int[] groupOfStep = new int[run.ops().size()];
+        int group = 0;
+        for (int i = 0; i < groupOfStep.length; i++) {
+            Op op = Raced.without(run.ops().get(i));
+            for (OpKind.Arg arg : Ops.kindOf(op).args()) {
+                if (arg.of(op) instanceof Va va) {
+                    group = groups.computeIfAbsent(va, key -> 1 + groups.size());
+                }
+            }
+            // Every page needs the VMA and the process.
+            if (op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Fork) {
+                group = 0;
+            }
+            groupOfStep[i] = group;
+        }
+        return groupOfStep;
+    }
+
+    /**
+     * Like {@link #byAddress}, but each fault that allocates a page begins a new group for its address. A long run has
+     * many pages at one address, one after the other.
+     */
+    static int[] byPage(SizedRun run) {
+        int[] addressOfStep = byAddress(run);
+        int[] pageAtAddress = new int[count(addressOfStep)];
+        int[] groupOfStep = new int[addressOfStep.length];
+        int pages = 0;
+        for (int i = 0; i < groupOfStep.length; i++) {
+            Op op = Raced.without(run.ops().get(i));
+            boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
+            if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
+                pageAtAddress[addressOfStep[i]] = ++pages;
+            }
+            groupOfStep[i] = pageAtAddress[addressOfStep[i]];
+        }
+        return groupOfStep;
+    }
+
+    /** One group for each round of a stress run, or case of an exhaustive run. Either ends when all pages are freed. */
+    static int[] byRound(SizedRun run) {
+        return groupUntil(run, (before, after) -> holdsPages(before) && !holdsPages(after));
+    }
+
+    private static boolean holdsPages(Machine m) {
+        return !m.folios().isEmpty() || m.slots().any(slot -> slot.state() != SlotState.FREE);
+    }
+
+    /** Ends a group whenever no call is in progress. Dropping only a part of a call would leave a lock held. */
+    static int[] byCall(SizedRun run) {
+        return groupUntil(run, (before, after) ->
+                !after.mms().any(mm -> mm.call() != null) && !after.folios().any(Finishing::isBusy));
+    }
+
+    /**
+     * Divides the run into consecutive stretches. A step ends one if the states before and after it satisfy the test.
+     */
+    private static int[] groupUntil(SizedRun run, BiPredicate<Machine, Machine> ends) {
+        int[] groupOfStep = new int[run.ops().size()];
+        Machine m = Machine.boot(run.bounds());
+        int group = 0;
+        for (int i = 0; i < groupOfStep.length; i++) {
+            groupOfStep[i] = group;
+            Machine before = m;
+            m = run.ops().get(i).apply(m).machine();
+            if (ends.test(before, m)) {
+                group++;
+            }
+        }
+        return groupOfStep;
+    }
+
+    /**
+     * Puts addresses that get the same tags into one group. Addresses without tags come first, and then the groups from
+     * the largest to the smallest. All addresses whose tags are unique share the last group.
+     */
+    static int[] byTags(SizedRun run) {
+        int[] addressOfStep = byAddress(run);
+        // The pattern of an address is its list of tag stores, with the address set to 0 so that lists can be compared.
+        List<List<Op>> tagStoresOfAddress = Stream.<List<Op>>generate(ArrayList::new)
+                .limit(count(addressOfStep))
+                .toList();
+        for (int i = 0; i < addressOfStep.length; i++) {
+            Op op = Raced.without(run.ops().get(i));
+            if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
+                tagStoresOfAddress.get(addressOfStep[i]).add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
+            }
+        }
+        Bag<List<Op>> patternCounts = Bags.mutable.withAll(tagStoresOfAddress);
+        List<List<Op>> commonestFirst = tagStoresOfAddress.stream()
+                .distinct()
+                .filter(tags -> tags.isEmpty() || patternCounts.occurrencesOf(tags) > 1)
+                .sorted(Comparator.comparingInt(
+                        tags -> tags.isEmpty() ? Integer.MIN_VALUE : -patternCounts.occurrencesOf(tags)))
+                .toList();
+        return Arrays.stream(addressOfStep)
+                .map(address -> commonestFirst.indexOf(tagStoresOfAddress.get(address)))
+                .map(group -> group < 0 ? commonestFirst.size() : group)
+                .toArray();
+    }
+
+    /** One group for each kind of operation. */
+    static int[] byKind(SizedRun run) {
+        List<OpKind> kinds =
+                run.ops().stream().map(op -> Ops.kindOf(op)).distinct().toList();
+        return run.ops().stream().mapToInt(op -> kinds.indexOf(Ops.kindOf(op))).toArray();
+    }
+}
