@@ -13,14 +13,23 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 import java.util.function.Function;
 
-/** Bugs in the selection and reference counting of tag storage blocks. */
+/**
+ * Bugs in the selection and reference counting of tag storage blocks.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
+ */
 final class BlockBugs {
     private BlockBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Two tag storage blocks are reserved where one is enough.
             storage("tagstorage-v2-blocks", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .from("review of \"[PATCH RFC v2 16/27] arm64: mte: Manage tag storage on page allocation\"")
                     .in(range(RfcBlockRange.V2::new)),
+            // The last folio of a region reserves memory beyond the tag storage.
             storage("tagstorage-v2-past-the-end", "tiny-storage-end", AGREEMENT)
                     .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(range(RfcBlockRange.V2::new).with(PageAlloc.class, k -> new PageAlloc(k) {
@@ -29,18 +38,23 @@ final class BlockBugs {
                             return super.unavailableForData(frame) || k.storage.users(frame) > 0;
                         }
                     })),
+            // One tag storage block is reserved where two are needed.
             storage("tagstorage-v3-blocks", "tiny-storage-order", "TagBlockCountMatchesUsers")
                     .from("derived from RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(range(RfcBlockRange.V3::new)),
+            // The tags of one page overwrite the data of another.
             storage("tagstorage-v3-corrupts-data", "tiny-storage-beside", "ProgramReadsItsData")
                     .from("derived from RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(range(RfcBlockRange.V3::new)),
+            // A folio spans two three-page tag storage blocks, but only one is reserved.
             storage("tagstorage-v3-fixed-blocks", "tiny-storage-odd", "TagBlockCountMatchesUsers")
                     .from("synthetic: a partial fix for RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(range(RfcBlockRange.Reply::new)),
+            // A misaligned region makes a folio span two tag storage blocks.
             storage("tagstorage-region-start", "tiny-storage-start", "TagBlockCountMatchesUsers")
                     .from("derived from " + Subjects.TAG_STORAGE)
                     .in(range(RfcBlockRange.V2::new)),
+            // A tag storage block counts reservations instead of pages.
             storage("tagstorage-counts-reservations", "tiny-storage-large", "TagBlockCountMatchesUsers")
                     .from("a prototype that preceded " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -54,6 +68,7 @@ final class BlockBugs {
                             super.release(block, Math.min(users(block), 1));
                         }
                     }),
+            // Freeing the last tagged page does not release its tag storage block.
             storage("tagstorage-last-page-keeps-block", "tag-storage+migration", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -61,6 +76,7 @@ final class BlockBugs {
                             super.release(block, Math.min(less, users(block) - 1));
                         }
                     }),
+            // A tag storage block does not count its second page.
             storage("tagstorage-second-page-not-counted", "tiny-storage-protect", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -70,6 +86,7 @@ final class BlockBugs {
                             }
                         }
                     }),
+            // Only a folio's head page is marked as having tag storage.
             storage("tagstorage-marks-head-only", "tiny-storage-large", "TagStorageCoversFolio")
                     .from("derived from " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -78,6 +95,7 @@ final class BlockBugs {
                             super.setReserved(head, 1);
                         }
                     }),
+            // Freeing one page of a split folio releases the tag storage of both.
             storage("tagstorage-split-frees-first", "tiny-storage-split", "TagBlockCountMatchesUsers")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override

@@ -10,11 +10,17 @@ import java.util.List;
 /**
  * Bugs in the young and dirty bits of contpte blocks. Reporting the bits only for the first PTE cleared in a block is
  * not seeded, because the folio ends up in the same state.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
  */
 final class ContpteAgeBugs {
     private ContpteAgeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // MADV_COLD clears the dirty bit of a contpte block.
             contpte("cold-clears-dirty", "contpte+aging", AGREEMENT)
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -23,6 +29,7 @@ final class ContpteAgeBugs {
                             return (flags | flag) != 0;
                         }
                     }),
+            // A write that races with MADV_COLD loses its dirty bit.
             contpte("cold-not-atomic", "contpte+aging", AGREEMENT)
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -31,6 +38,7 @@ final class ContpteAgeBugs {
                             write(mm, va, cleared(word(mm, va), flags));
                         }
                     }),
+            // MADV_FREE cleans only the first contpte block of a batch.
             contpte("madv-free-stops-at-first-block", "tiny-contpte-age-blocks", AGREEMENT)
                     .from("review of " + Subjects.LAZYFREE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -39,6 +47,7 @@ final class ContpteAgeBugs {
                             return va + 1;
                         }
                     }),
+            // A contpte unfold loses an access flag.
             contpte("convert-forgets-young", "contpte+mprotect", "FolioPtesAgeTogether")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -46,6 +55,7 @@ final class ContpteAgeBugs {
                             return PteCodec.withFlagsOf(pte, PteCodec.mkOld(super.clearBlock(mm, first, pte)));
                         }
                     }),
+            // ptep_get misses an access flag set elsewhere in the contpte block.
             contpte("ptep-get-forgets-young", "contpte+aging", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -54,6 +64,7 @@ final class ContpteAgeBugs {
                             return PteCodec.isYoung(word) ? pte : PteCodec.mkOld(pte);
                         }
                     }),
+            // A contpte block stays young after reclaim ages it.
             contpte("reference-clears-one", "contpte+aging", "AccessFlagFollowsUse")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -62,6 +73,7 @@ final class ContpteAgeBugs {
                             write(mm, first, PteCodec.mkOld(word(mm, first)));
                         }
                     }),
+            // Aging a contpte block leaves it young in the TLB.
             contpte("reference-forgets-flush", "contpte+aging", "AgedPteIsFlushed")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -73,6 +85,7 @@ final class ContpteAgeBugs {
                             }
                         }
                     }),
+            // Ageing clears PTE_CONT in one PTE of a contpte block.
             contpte("reference-unfolds-one", "contpte+aging", "BreakBeforeMake")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -80,6 +93,7 @@ final class ContpteAgeBugs {
                             write(mm, va, PteCodec.mkOld(PteCodec.withoutCont(word(mm, va))));
                         }
                     }),
+            // A batched clear returns the first PTE as it was before the clear.
             contpte("batch-clear-takes-first-only", "tiny-contpte-age-blocks", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -11,11 +11,17 @@ import java.util.List;
 /**
  * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. Not
  * seeded, because the model cannot detect them: kernel page tables, hugetlb, and redundant fold attempts.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
  */
 final class ContpteBugs {
     private ContpteBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // mremap folds a contpte block whose first PFN is misaligned.
             contpte("fold-ignores-pfn-alignment", "tiny-contpte-blocks", "ContpteBlockIsAligned")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -23,6 +29,7 @@ final class ContpteBugs {
                             return true;
                         }
                     }),
+            // Adjacent pages of two folios are folded into one contpte block.
             contpte("fold-ignores-folios", "tiny-large", "ContpteBlockIsOneFolio")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -30,6 +37,7 @@ final class ContpteBugs {
                             return true;
                         }
                     }),
+            // mprotect of one page in a contpte block also protects its neighbour.
             contpte("fold-ignores-siblings", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -37,6 +45,7 @@ final class ContpteBugs {
                             return true;
                         }
                     }),
+            // A contpte fold spreads PROT_MTE to a neighbouring page.
             contpte("fold-ignores-attribute", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -44,6 +53,7 @@ final class ContpteBugs {
                             return super.matches(PteCodec.withAttrOf(word, expected), expected);
                         }
                     }),
+            // PROT_NONE PTEs are folded into a contpte block.
             contpte("fold-accepts-prot-none", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -51,6 +61,7 @@ final class ContpteBugs {
                             return PteCodec.isPresent(pte);
                         }
                     }),
+            // A contpte unfold loses a dirty bit.
             contpte("convert-forgets-dirty", "contpte+mprotect", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -58,12 +69,14 @@ final class ContpteBugs {
                             return PteCodec.withFlagsOf(pte, PteCodec.clean(super.clearBlock(mm, first, pte)));
                         }
                     }),
+            // A contpte unfold skips the TLB flush.
             contpte("convert-forgets-flush", "contpte+zap", "BreakBeforeMake")
                     .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushBlock(int mm, int first) {}
                     }),
+            // A contpte unfold does not flush the TLB of a device that shares the page tables.
             contpte("convert-forgets-device", "contpte+zap", "BreakBeforeMake")
                     .from("synthetic: the TLB flush elision of commit 83bbd6be7d17 without its precondition")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -72,6 +85,7 @@ final class ContpteBugs {
                             flushed(mm, first, block(), /* devices= */ false);
                         }
                     }),
+            // A contpte unfold zeroes the tags of its pages.
             contpte("convert-zeroes-tags", "tiny-large", "NoLostTags")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -81,11 +95,13 @@ final class ContpteBugs {
                             }
                         }
                     }),
+            // Unmapping one page of a contpte block does not unfold it.
             contpte("set-forgets-unfold", "contpte+zap", "ContpteBlockIsWhole")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void tryUnfold(int mm, int va) {}
                     }),
+            // mremap moves a single PTE with PTE_CONT still set.
             contpte("set-keeps-cont", "contpte+mremap", "ContpteBlockIsWhole")
                     .from("synthetic, from the review of v2 of " + Subjects.CONTPTE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
@@ -94,17 +110,20 @@ final class ContpteBugs {
                             return pte;
                         }
                     }),
+            // A batched unmap of half a contpte block leaves PTE_CONT on the rest.
             contpte("clear-full-keeps-cont", "tiny-contpte-four", "ContpteBlockIsWhole")
                     .from("v1 and v2 of " + Subjects.CONTPTE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToClear(int mm, int va, int count) {}
                     }),
+            // A range that ends inside a contpte block does not unfold it.
             contpte("partial-unfolds-first-only", "tiny-contpte-blocks", "ContpteBlockIsWhole")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldLast(int mm, int va, int count) {}
                     }),
+            // A range longer than a contpte block is assumed to cover whole blocks.
             contpte("partial-by-length", "tiny-contpte-blocks", "ContpteBlockIsWhole")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -114,6 +133,7 @@ final class ContpteBugs {
                             }
                         }
                     }),
+            // fork loses the hardware dirty state when it write-protects a contpte block.
             contpte("wrprotect-loses-dirty", "contpte+fork", AGREEMENT)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -121,11 +141,13 @@ final class ContpteBugs {
                             return super.wrprotected(PteCodec.softwareOnly(word));
                         }
                     }),
+            // fork write-protects only one PTE of a contpte block.
             contpte("wrprotect-keeps-cont", "contpte+fork", "ContpteBlockIsUniform")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void unfoldToProtect(int mm, int va, int count) {}
                     }),
+            // A writable, dirty PTE keeps PTE_RDONLY.
             contpte("set-keeps-rdonly", "contpte+mremap", "DirtyForHardware")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -133,12 +155,14 @@ final class ContpteBugs {
                             return super.stripped(PteCodec.isPresent(pte) ? PteCodec.softwareOnly(pte) : pte);
                         }
                     }),
+            // Dirtying a contpte block leaves a stale read-only TLB entry.
             contpte("flags-forget-flush", "tiny-contpte-four", "NoStaleTranslation")
                     .from("v1 of " + Subjects.CONTPTE)
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void flushFlags(int mm, int va) {}
                     }),
+            // exit leaves a contpte block half cleared.
             contpte("contpte-v2-exit-keeps-cont", "contpte+fork", "ContpteBlockIsWhole")
                     .from("v1 and v2 of " + Subjects.CONTPTE)
                     .in(ContpteDesign.V2));

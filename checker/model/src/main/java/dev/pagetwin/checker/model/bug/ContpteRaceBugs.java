@@ -7,11 +7,19 @@ import dev.pagetwin.impl.arch.contpte.ContpteTables;
 import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
-/** Bugs of contpte that need another CPU, or a CPU of a certain kind. */
+/**
+ * Bugs of contpte that need another CPU, or a CPU of a certain kind.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
+ */
 final class ContpteRaceBugs {
     private ContpteRaceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // ptep_get() misses a dirty bit in another PTE of the block.
             contpte("ptep-get-forgets-dirty", "contpte+zap", "NoLostDirtyBit")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -20,6 +28,7 @@ final class ContpteRaceBugs {
                                     PteCodec.withFlagsOf(word, PteCodec.clean(super.gathered(mm, va, word))));
                         }
                     }),
+            // An unfold loses the dirty bit of a racing store.
             contpte("convert-not-atomic", "contpte+zap", "NoLostDirtyBit")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -29,6 +38,7 @@ final class ContpteRaceBugs {
                             return gathered;
                         }
                     }),
+            // fork loses the dirty bit of a racing store.
             contpte("wrprotect-not-atomic", "contpte+fork", "NoLostDirtyBit")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -40,6 +50,7 @@ final class ContpteRaceBugs {
                             flushed(mm, va, count);
                         }
                     }),
+            // GUP-fast takes the dirty bit of another folio.
             contpte("lockless-ignores-pfn", "tiny-contpte-replace", "LocklessReadIsConsistent")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -47,6 +58,7 @@ final class ContpteRaceBugs {
                             return super.isOfSameBlock(PteCodec.withPfnOf(neighbour, expected), expected);
                         }
                     }),
+            // An unfold flushes only the TLB of its own CPU.
             contpte("convert-flushes-locally", "contpte+zap", "BreakBeforeMake")
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
@@ -54,6 +66,7 @@ final class ContpteRaceBugs {
                             flushedLocally(mm, first, block());
                         }
                     }),
+            // An unfold leaves out the flush on a CPU with BBML2.
             contpte("convert-trusts-bbml2", "contpte+zap@bbml2", "BreakBeforeMake")
                     .inTables(k -> new ContpteBbml3(k.geometry, k.frames, k.arch) {
                         @Override

@@ -21,11 +21,19 @@ import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Bugs in fork, COW, zap and reclaim: wrong counts, missing rechecks and wrong page ownership. */
+/**
+ * Bugs in fork, COW, zap and reclaim: wrong counts, missing rechecks and wrong page ownership.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ */
 final class CoreBugs {
     private CoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // A tag store always writes the first granule.
             bug("access", "stg-writes-first-granule", "medium", "ContentChangesAsRequested")
                     .in(Stg.class, k -> new Stg(k) {
                         @Override
@@ -33,11 +41,13 @@ final class CoreBugs {
                             return super.stg(mm, va, 0, tag);
                         }
                     }),
+            // swapoff leaves a slot in the swap slot cache.
             bug("swap", "swapoff-keeps-slot-cache", "small-mix", "SlotIsWellFormed")
                     .in(Swapoff.class, k -> new Swapoff(k) {
                         @Override
                         protected void drain() {}
                     }),
+            // fork copies a swap entry without raising the swap count.
             bug("fork", "fork-forgets-swap-duplicate", "swap+fork", "SwapCountMatchesEntries")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -45,6 +55,7 @@ final class CoreBugs {
                             return true;
                         }
                     }),
+            // fork raises the swap count but does not copy the swap entry.
             bug("fork", "fork-skips-swap-entries", "swap+fork", "EmptyEntryReadsZero")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -52,12 +63,14 @@ final class CoreBugs {
                             setParent(mm, va, PteCodec.swapShared(pte));
                         }
                     }),
+            // fork copies the PTEs of a VM_WIPEONFORK VMA.
             bug("fork", "fork-ignores-wipeonfork", "fork+zero-page", AGREEMENT).in(Fork.class, k -> new Fork(k) {
                 @Override
                 protected boolean needsCopy(int mm, int va) {
                     return !VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)));
                 }
             }),
+            // fork shares a page without write-protecting it.
             bug("fork", "fork-keeps-write", "swap+fork", "WritablePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -65,6 +78,7 @@ final class CoreBugs {
                             return pte;
                         }
                     }),
+            // A write fault reuses a page that another process maps.
             bug("fork", "cow-reuses-shared-page", "swap+fork", "WritablePageHasOneOwner")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -72,6 +86,7 @@ final class CoreBugs {
                             return true;
                         }
                     }),
+            // A COW fault copies tags but not data.
             visible("fork", "cow-forgets-data", "fork+pin", "ProgramReadsItsData")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -79,6 +94,7 @@ final class CoreBugs {
                             copyTags(to, from, tagged);
                         }
                     }),
+            // mprotect makes a COW-shared page writable.
             visible("vma", "mprotect-makes-shared-writable", "fork+mprotect", "WritablePageHasOneOwner")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -86,6 +102,7 @@ final class CoreBugs {
                             return true;
                         }
                     }),
+            // A COW fault leaks a reference on the original page.
             bug("fork", "cow-map-forgets-put", "swap+fork", "RefcountMatchesReferences")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -94,6 +111,7 @@ final class CoreBugs {
                             k.frames.get(from);
                         }
                     }),
+            // A COW fault overwrites a swap entry that reclaim has just installed.
             bug("fork", "cow-map-forgets-pte-same", "swap+fork", "SwapCountMatchesEntries")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -101,6 +119,7 @@ final class CoreBugs {
                             return true;
                         }
                     }),
+            // A COW fault drops one reference too many and frees a mapped page.
             bug("fork", "cow-map-puts-original-twice", "swap+fork", "MappedPageIsAllocated")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -109,16 +128,19 @@ final class CoreBugs {
                             k.release.put(from);
                         }
                     }),
+            // Zap clears a PTE without dropping the mapcount.
             bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void removeRmap(int pfn) {}
                     }),
+            // Zap clears a swap entry without freeing its slot.
             bug("swap", "zap-forgets-swap-free", "tiny-sync", "SlotInUseIsReferenced")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
                         protected void swapFree(int slot) {}
                     }),
+            // swap_free frees a slot that still has a swap cache page.
             bug("swap", "swap-free-forgets-cache", "tiny-sync", "CachedSlotIsInUse")
                     .in(Release.class, k -> new Release(k) {
                         @Override
@@ -129,6 +151,7 @@ final class CoreBugs {
                             }
                         }
                     }),
+            // A slot is freed while a swap entry still refers to it.
             bug("swap", "free-swap-ignores-users", "tiny-sync", "SwapEntrySlotIsInUse")
                     .in(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
@@ -139,6 +162,7 @@ final class CoreBugs {
                             return false;
                         }
                     }),
+            // Readahead adds a second swap cache page for one slot.
             bug("swap", "readahead-ignores-cache", "tiny-sync", "SlotHasOnePage")
                     .in(Readahead.class, k -> new Readahead(k) {
                         @Override
@@ -147,6 +171,7 @@ final class CoreBugs {
                             return rejection == Rejection.CACHED ? null : rejection;
                         }
                     }),
+            // Reclaim frees a page that has an extra reference.
             bug("swap", "drop-ignores-references", "tiny-sync", "StepGivesUpOnConflict")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -154,17 +179,20 @@ final class CoreBugs {
                             return false;
                         }
                     }),
+            // Reclaim frees a dirty page without writing it to swap.
             bug("swap", "drop-of-dirty-page", "tiny-swap", "NoLostData").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean needsWriteback(int pfn) {
                     return false;
                 }
             }),
+            // Reclaim loses the dirty bit when it unmaps a page.
             bug("swap", "unmap-loses-dirty", "tiny-swap", "DirtyPageIsWrittenBack")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
+            // The end of writeback clears the dirty flag of a redirtied page.
             bug("swap", "end-writeback-clears-dirty", "tiny-swap", AGREEMENT).in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected void written(int pfn) {

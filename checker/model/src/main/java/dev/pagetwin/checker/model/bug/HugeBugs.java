@@ -8,11 +8,19 @@ import dev.pagetwin.impl.path.vma.Mremap;
 import dev.pagetwin.impl.path.large.Pmd;
 import java.util.List;
 
-/** Bugs in PMD-mapped THPs. */
+/**
+ * Bugs in PMD-mapped THPs.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ */
 final class HugeBugs {
     private HugeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // A PMD split loses the tags of the tail pages.
             bug("large", "pmd-split-keeps-head-tags-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -23,11 +31,13 @@ final class HugeBugs {
                             return pte;
                         }
                     }),
+            // A PMD split leaves two PTEs with one reference.
             bug("large", "pmd-split-forgets-references", "mprotect+thp", "RefcountMatchesReferences")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void getMappings(int pfn, int more) {}
                     }),
+            // A write fault reuses a THP that another process has in swap.
             bug("large", "pmd-reuse-ignores-swap-entries", "swap+fork+thp", "OnlySharedPageIsCopied")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -35,6 +45,7 @@ final class HugeBugs {
                             return k.frames.refcount(pfn) == 1 + (k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0);
                         }
                     }),
+            // A THP fault initialises only the head page's tags.
             bug("large", "pmd-fault-tags-head-only", "mprotect+thp", "ExposedTagsAreValid")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -44,6 +55,7 @@ final class HugeBugs {
                             }
                         }
                     }),
+            // mprotect(PROT_MTE) of a THP does not initialise its tags.
             bug("large", "pmd-protect-forgets-tags", "mprotect+thp", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Pmd.class, k -> new Pmd(k) {
@@ -52,11 +64,13 @@ final class HugeBugs {
                             k.mms.setPmd(mm, va, pte);
                         }
                     }),
+            // A partial munmap of a THP does not split the PMD.
             bug("large", "pmd-part-unmapped-unsplit", "zap+thp", "PmdMapsOneFolio")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         public void splitAcross(int mm, int first, int last) {}
                     }),
+            // Zapping a PMD migration entry drops the mapcount twice.
             bug("large", "pmd-zap-unmaps-migration-entry", "tiny-pmd-migrate", "MapcountMatchesMappings")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -66,11 +80,13 @@ final class HugeBugs {
                             }
                         }
                     }),
+            // fork shares a THP without clearing PageAnonExclusive.
             bug("large", "pmd-fork-keeps-exclusive", "fork+migration+thp", "ExclusivePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void clearExclusive(int pfn, int pages) {}
                     }),
+            // A PMD split creates writable migration entries for a shared THP.
             bug("large", "pmd-split-writable-migration-entry", "fork+migration+thp", "WritablePageHasOneOwner")
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
@@ -83,6 +99,7 @@ final class HugeBugs {
                                     : pte;
                         }
                     }),
+            // mremap does not clear the old PMD.
             bug("large", "pmd-move-leaves-old", "mremap+thp", "PmdMapsOneFolio").in(Pmd.class, k -> new Pmd(k) {
                 @Override
                 protected void clearOld(int mm, int from) {
@@ -90,6 +107,7 @@ final class HugeBugs {
                     k.mms.setPmdMapped(mm, from, true);
                 }
             }),
+            // mremap splits a PMD mapping that it could move whole.
             bug("large", "pmd-move-splits-aligned", "mremap+thp", "PmdIsSplitOnlyIfNeeded")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -100,6 +118,7 @@ final class HugeBugs {
                             }
                         }
                     }),
+            // mprotect loses the dirty bit of a THP written after MADV_FREE.
             visible("large", "pmd-protect-loses-dirty", "mprotect+thp+madv-free", "EmptyEntryReadsZero")
                     .from("fixed in Linux 6.12.111 by \"x86/mm: Fix user-space data loss with MADV_FREE and THP\"")
                     .in(Pmd.class, k -> new Pmd(k) {

@@ -18,11 +18,17 @@ import java.util.List;
 /**
  * Large folio bugs, mostly per-page work that skips some pages. A rollback that keeps the first page's saved tags is
  * not seeded: the page holds the tags while its slot is in use, so there is no visible effect.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
  */
 final class LargeBugs {
     private LargeBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // The tag save of a large folio stops at its first untagged page.
             bug("large", "save-stops-at-untagged", "tiny-large-protect", "NoLostTags")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -34,6 +40,7 @@ final class LargeBugs {
                             return super.prepareToSwapFolio(head, slot, tagged);
                         }
                     }),
+            // An off-by-one rollback of a failed tag save erases other slots' tags.
             bug("swap", "rollback-off-by-one", "tiny-large", "NoLostTags")
                     .from("RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -45,6 +52,7 @@ final class LargeBugs {
                             }
                         }
                     }),
+            // A large folio's tags are restored from the wrong slots.
             bug("large", "restore-key-not-rounded", "tiny-large-protect", "NoLostTags")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
@@ -52,6 +60,7 @@ final class LargeBugs {
                             return slot;
                         }
                     }),
+            // A partial munmap frees a large folio that is still mapped.
             bug("large", "zap-frees-large-folio-early", "tiny-large", "MappedPageIsAllocated")
                     .in(Zap.class, k -> new Zap(k) {
                         @Override
@@ -62,6 +71,7 @@ final class LargeBugs {
                             }
                         }
                     }),
+            // A large folio leaves the swap cache while its second slot is in use.
             bug("large", "free-swap-checks-first-slot", "tiny-large", "NoLostTags")
                     .in(FreeSwap.class, k -> new FreeSwap(k) {
                         @Override
@@ -70,6 +80,7 @@ final class LargeBugs {
                             return k.frames.slot(head) == slot && super.hasUsers(slot);
                         }
                     }),
+            // A folio split loses the tags of the tail pages.
             bug("large", "split-forgets-tail-flag", "swap+split", "NoLostTags")
                     .from("prevented by \"Preserve the PG_arch_2 flag in __split_huge_page_tail\"")
                     .in(Split.class, k -> new Split(k) {
@@ -79,6 +90,7 @@ final class LargeBugs {
                             k.frames.clearTagFlags(tail);
                         }
                     }),
+            // Splitting a partly tagged folio loses its tags.
             bug("large", "split-gives-tails-the-first-flag", "mprotect+split", "NoLostTags")
                     .from("reproduces on Linux 6.1, 6.12 and 7.2")
                     .in(Split.class, k -> new Split(k) {
@@ -92,6 +104,7 @@ final class LargeBugs {
                             }
                         }
                     }),
+            // A folio split loses the tags of each new head page.
             bug("large", "split-gives-heads-the-first-flag", "tiny-split-order", "NoLostTags")
                     .from("reproduces on Linux 6.12 and 7.3")
                     .in(Split.class, k -> new Split(k) {
@@ -103,12 +116,14 @@ final class LargeBugs {
                             }
                         }
                     }),
+            // A large folio is split despite an extra reference.
             bug("large", "split-ignores-references", "swap+split", AGREEMENT).in(Split.class, k -> new Split(k) {
                 @Override
                 protected boolean hasExtraReference(int pfn, boolean busy) {
                     return false;
                 }
             }),
+            // Large folio migration copies only the first page's tags.
             bug("large", "migrate-copies-first-tags-only", "tiny-large-migrate", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -118,11 +133,13 @@ final class LargeBugs {
                             }
                         }
                     }),
+            // khugepaged copies data but not tags.
             visible("large", "collapse-forgets-tags", "zap+collapse", "ProgramReadsItsTags")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
+            // khugepaged sets PG_mte_tagged on a zero-filled page with uninitialised tags.
             bug("large", "collapse-flags-a-hole", "swap+collapse", "FlagAfterTags")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
@@ -131,11 +148,13 @@ final class LargeBugs {
                             k.frames.setTagged(to);
                         }
                     }),
+            // An aborted khugepaged collapse leaves pages locked.
             bug("large", "collapse-abort-forgets-unlock", "swap+collapse", "FolioIsWellFormed")
                     .in(Collapse.class, k -> new Collapse(k) {
                         @Override
                         protected void abandonSources(int mm, int first, int last) {}
                     }),
+            // A write fault reuses a large folio that the child still maps.
             bug("large", "large-reuse-ignores-other-processes", "contpte+fork", "ExclusivePageHasOneOwner")
                     .in(LargeReuse.class, k -> new LargeReuse(k) {
                         @Override
@@ -143,6 +162,7 @@ final class LargeBugs {
                             return false;
                         }
                     }),
+            // Large folio swap-in restores only the first page's tags.
             bug("large", "large-swap-in-restores-first-page", "tiny-large-swap-in", "TagStateIsWellFormed")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
@@ -150,6 +170,7 @@ final class LargeBugs {
                             k.arch.swapRestore(slot, head);
                         }
                     }),
+            // Swap-in maps a whole folio over a present PTE.
             bug("large", "large-swap-in-forgets-pte-same", "tiny-large-swap-in", "MapcountMatchesMappings")
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override
@@ -157,6 +178,7 @@ final class LargeBugs {
                             return true;
                         }
                     }),
+            // A fault removes a mapped, unwritten folio from the swap cache.
             bug("large", "large-swap-in-takes-folio-from-cache", "tiny-large-swap-in", AGREEMENT)
                     .in(LargeSwapIn.class, k -> new LargeSwapIn(k) {
                         @Override

@@ -15,11 +15,17 @@ import java.util.List;
 /**
  * Page migration bugs. A retried copy that skips the tags is not seeded: the page stays unmapped between attempts, so
  * its tags cannot change in the model.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
  */
 final class MigrateBugs {
     private MigrateBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Migration takes a folio that reclaim has locked.
             bug("migrate", "migrate-ignores-folio-lock", "swap+migration", "LocksExcludeOthers")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -30,11 +36,13 @@ final class MigrateBugs {
                             return super.isolate(page);
                         }
                     }),
+            // Migration copies data but not tags.
             visible("migrate", "migrate-forgets-tags", "swap+mprotect+migration", "ProgramReadsItsTags")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void copyTags(int to, int from) {}
                     }),
+            // Migration sets PG_mte_tagged before it copies the tags.
             bug("migrate", "migrate-sets-flag-early", "zap+migration", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .in(Migrate.class, k -> new Migrate(k) {
@@ -46,6 +54,7 @@ final class MigrateBugs {
                             super.copyTags(to, from);
                         }
                     }),
+            // Migration ignores a concurrent mprotect(PROT_MTE).
             bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -53,6 +62,7 @@ final class MigrateBugs {
                             return k.frames.tagged(pfn);
                         }
                     }),
+            // Migration remaps a COW-shared page writable.
             bug("migrate", "remap-forgets-write-protect", "swap+fork+migration", "WritablePageHasOneOwner")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -60,6 +70,7 @@ final class MigrateBugs {
                             return Prot.RW;
                         }
                     }),
+            // fork copies a writable migration entry unchanged.
             bug("migrate", "fork-keeps-migration-write", "swap+fork+migration", "WritablePageHasOneOwner")
                     .in(Fork.class, k -> new Fork(k) {
                         @Override
@@ -67,6 +78,7 @@ final class MigrateBugs {
                             k.mms.setPte(child, va, pte);
                         }
                     }),
+            // A write fault reuses a page that another process's migration entry points to.
             bug("migrate", "reuse-ignores-isolation", "swap+fork+migration", "OnlySharedPageIsCopied")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
@@ -75,11 +87,13 @@ final class MigrateBugs {
                             return isolated || super.reusable(pfn);
                         }
                     }),
+            // An aborted migration leaks its destination page.
             bug("migrate", "undo-leaks-destination", "swap+mprotect+migration", "DestinationHasOneSource")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putDestination(int to) {}
                     }),
+            // Migration frees a page that a migration entry still points to.
             bug("migrate", "finish-forgets-migration-entries", "swap+mprotect+migration", "MigrationEntryPageIsLocked")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -87,12 +101,14 @@ final class MigrateBugs {
                             return false;
                         }
                     }),
+            // Migration leaves the old page in the swap cache.
             bug("migrate", "move-forgets-slot", "swap+mprotect+migration", AGREEMENT)
                     .from("synthetic, based on \"migrate high-order folios in swap cache correctly\"")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveSlot(int to, int from, int slot) {}
                     }),
+            // Migration replaces a swap cache page that a fault holds.
             bug("migrate", "move-ignores-references", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
@@ -100,21 +116,25 @@ final class MigrateBugs {
                             return busy;
                         }
                     }),
+            // Migration loses the folio's dirty flag.
             bug("migrate", "move-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void moveDirty(int to, int from) {}
                     }),
+            // Unmapping for migration loses the dirty bit.
             bug("migrate", "migrate-unmap-loses-dirty", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void keepDirty(long pte, int pfn) {}
                     }),
+            // Unmapping for migration leaks the mapping's reference.
             bug("migrate", "migrate-unmap-forgets-put", "swap+mprotect+migration", "RefcountMatchesReferences")
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         protected void putMapping(int pfn) {}
                     }),
+            // Zapping a migration entry frees the page under migration.
             bug("migrate", "zap-puts-migrating-page", "zap+migration", AGREEMENT)
                     .in(Zap.class, k -> new Zap(k) {
                         @Override

@@ -8,17 +8,26 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
-/** Bugs in which mremap loses, duplicates or changes PTEs. */
+/**
+ * Bugs in which mremap loses, duplicates or changes PTEs.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. See {@link Row}.
+ */
 final class MremapBugs {
     private MremapBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // mremap leaves swap entries behind.
             bug("vma", "mremap-skips-swap-entries", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int nextToMove(int mm, int from, int last) {
                     return k.mms.firstWithPage(mm, from, last);
                 }
             }),
+            // mremap does not clear the old PTE.
             bug("vma", "mremap-keeps-old-pte", "tiny-mremap", "MapcountMatchesMappings")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -26,6 +35,7 @@ final class MremapBugs {
                             k.mms.setPte(mm, to, k.mms.pte(mm, from));
                         }
                     }),
+            // mremap does not unmap its destination.
             bug("vma", "mremap-overwrites-destination", "tiny-mremap", AGREEMENT)
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -36,6 +46,7 @@ final class MremapBugs {
                             return destination ? Ids.NO_VPN : first;
                         }
                     }),
+            // A shrinking mremap leaves PTEs outside any VMA.
             bug("vma", "mremap-forgets-tail", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected int firstPopulatedToClear(int mm) {
@@ -45,6 +56,7 @@ final class MremapBugs {
                     return destination ? first : Ids.NO_VPN;
                 }
             }),
+            // A failed mremap leaves both VMAs mapped.
             bug("vma", "mremap-failure-keeps-both-vmas", "tiny-mremap", "AddressSpaceIsWellFormed")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override
@@ -52,6 +64,7 @@ final class MremapBugs {
                             k.calls.end(mm);
                         }
                     }),
+            // mremap loses the PTE's dirty bit.
             bug("vma", "mremap-loses-dirty", "tiny-mremap", AGREEMENT).in(Mremap.class, k -> new Mremap(k) {
                 @Override
                 protected void moveOnePte(int mm, int from, int to) {
@@ -66,6 +79,7 @@ final class MremapBugs {
                     }
                 }
             }),
+            // mremap loses the PTE's tagged memory type.
             bug("vma", "mremap-loses-tagged-attribute", "tiny-mremap", "PteFollowsVma")
                     .in(Mremap.class, k -> new Mremap(k) {
                         @Override

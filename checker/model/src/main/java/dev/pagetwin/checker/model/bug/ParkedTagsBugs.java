@@ -9,14 +9,23 @@ import dev.pagetwin.impl.path.migrate.Migrate;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
-/** Bugs in saving tags by PFN for a page that has no tag storage yet. */
+/**
+ * Bugs in saving tags by PFN for a page that has no tag storage yet.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
+ */
 final class ParkedTagsBugs {
     private ParkedTagsBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Migration copies tags to a page whose tag storage holds data.
             storage("tagstorage-copy-writes-tags", "tiny-storage-migrate", "TagsAreWrittenInStorage")
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, WritesThrough::new),
+            // mprotect races with migration, and the copy drops the tags.
             storage("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
                     .byRefinement()
                     .from("discussion of " + Subjects.TAG_STORAGE)
@@ -28,6 +37,7 @@ final class ParkedTagsBugs {
                             }
                         }
                     }),
+            // mprotect races with migration, and tags go to unreserved storage.
             storage("tagstorage-mprotect-race-writes-tags", "tiny-storage-copy-race", "TagsAreWrittenInStorage")
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(Migrate.class, k -> new Migrate(k) {
@@ -41,15 +51,18 @@ final class ParkedTagsBugs {
                             }
                         }
                     }),
+            // Swap-in restores tags to a page without tag storage.
             storage("tagstorage-restore-writes-tags", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, WritesThrough::new),
+            // A page is marked as having tag storage before its saved tags are restored.
             storage("tagstorage-flag-before-tags", "tiny-storage-swap", "NoLeakedTagStorage")
                     .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void restoreSavedTags(@PfnNo int pfn) {}
                     }),
+            // Saved tags are restored before the page is marked as having tag storage.
             storage("tagstorage-tags-before-flag", "tiny-storage-swap", "TagsAreWrittenInStorage")
                     .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -61,12 +74,14 @@ final class ParkedTagsBugs {
                             super.setReserved(head, pages);
                         }
                     }),
+            // Tags are silently lost when saving them by PFN fails.
             storage("tagstorage-park-forgets", "tiny-storage-swap", "NoLostTags")
                     .from("derived from RFC v2 and v3 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         public void saveTags(@PfnNo int pfn, byte[] packed) {}
                     }),
+            // Saving tags by PFN can sleep under the page table lock.
             storage("tagstorage-park-sleeps", "tiny-storage-swap", "NoSleepUnderSpinlock")
                     .from("review of RFC v3 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -76,6 +91,7 @@ final class ParkedTagsBugs {
                             super.saveTags(pfn, packed);
                         }
                     }),
+            // Tags saved by PFN outlive their page.
             storage("tagstorage-free-keeps-parked", "tiny-storage-swap", "NoLeakedTagStorage")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override

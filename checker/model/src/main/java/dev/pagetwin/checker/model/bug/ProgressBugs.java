@@ -14,11 +14,19 @@ import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.List;
 
-/** Deadlocks, endless retries and leaks at teardown. */
+/**
+ * Deadlocks, endless retries and leaks at teardown.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
+ * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
+ * difference from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}.
+ * See {@link Row}.
+ */
 final class ProgressBugs {
     private ProgressBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Migration and a swap fault wait for each other.
             bug("migrate", "migration-waits-for-swap-fault", "migration+adi", "CallsFinish")
                     .byProgress()
                     .in(Migrate.class, k -> new Migrate(k) {
@@ -34,6 +42,7 @@ final class ProgressBugs {
                             return super.finish(page);
                         }
                     }),
+            // A reservation of tag storage does not count its attempts.
             storage("tagstorage-retries-uncounted", "tiny-storage-pinned", "CallsFinish")
                     .byProgress()
                     .in(Storage.class, k -> new Storage(k) {
@@ -47,6 +56,7 @@ final class ProgressBugs {
                             return super.fail(mm, why);
                         }
                     }),
+            // munmap leaks the slot of a swapped-out page.
             bug("swap", "zap-leaks-uncached-slot", "mprotect+swapoff", "TeardownFreesAll")
                     .byProgress()
                     .in(Zap.class, k -> new Zap(k) {

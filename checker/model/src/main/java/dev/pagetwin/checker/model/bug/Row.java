@@ -11,8 +11,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * An entry of the bug catalogue that lacks only its buggy code, which one of the {@code in} methods supplies. The
- * components are those of {@link SeededBug}.
+ * The builder with which the classes of this package declare their {@link SeededBug}s. An entry reads like this:
+ *
+ * <pre>{@code
+ * bug("vma", "zap-forgets-mapcount", "tiny-swap", "MapcountMatchesMappings")
+ *         .in(Zap.class, k -> new Zap(k) { ... })
+ * }</pre>
+ *
+ * <p>The factory takes the chapter of the specification, the bug's id, the preset in which a search finds it, and the
+ * property that it violates. One of the {@code in} methods then supplies the faulty code, here a subclass that replaces
+ * the reference's {@code Zap}. The record's components are those of {@link SeededBug}.
  */
 record Row(String id, String category, String preset, Compare compare, String property, String origin) {
     private static final String SYNTHETIC = "synthetic";
@@ -47,7 +55,7 @@ record Row(String id, String category, String preset, Compare compare, String pr
         return new Row(id, category, preset, compare, property, source);
     }
 
-    /** Lets the run continue past harmless differences, up to the broken promise. */
+    /** Compares only what a design must promise, so that the run goes past harmless differences to the real damage. */
     Row byRefinement() {
         return new Row(id, category, preset, Compare.REFINEMENT, property, origin);
     }

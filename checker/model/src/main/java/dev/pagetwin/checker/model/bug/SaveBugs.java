@@ -10,11 +10,19 @@ import dev.pagetwin.impl.path.shared.Release;
 import dev.pagetwin.impl.path.swap.Swapoff;
 import java.util.List;
 
-/** Bugs in saving tags at swap-out and freeing them with the swap slot. */
+/**
+ * Bugs in saving tags at swap-out and freeing them with the swap slot.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. See {@link Row}.
+ */
 final class SaveBugs {
     private SaveBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // A tag save that fails with ENOMEM reports success.
             bug("swap", "failed-save-reports-success", "tiny-sync", AGREEMENT)
                     .from("derived from v3 to v7 of " + Subjects.COMPRESSION)
                     .inHooks(() -> new MteSwapTags() {
@@ -23,12 +31,14 @@ final class SaveBugs {
                             return true;
                         }
                     }),
+            // The tag save reports success but stores nothing.
             bug("swap", "save-never-stores", "tiny-sync", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected boolean store(int slot, byte[] tags) {
                     return true;
                 }
             }),
+            // The rollback of a failed tag save erases another page's saved tags.
             bug("swap", "failed-save-erases-neighbour", "tiny-pair", "NoLostTags")
                     .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -38,6 +48,7 @@ final class SaveBugs {
                             return false;
                         }
                     }),
+            // A failed tag save leaves saved tags on a free slot.
             bug("swap", "failed-save-leaks-tags", "tiny-pair", "NoLeakedTagStorage")
                     .from("synthetic, based on RFC v2 of " + Subjects.LARGE_FOLIO_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -49,6 +60,7 @@ final class SaveBugs {
                             return false;
                         }
                     }),
+            // A second save to a slot keeps the old tags.
             bug("swap", "save-keeps-old-tags", "tiny-sync", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -57,6 +69,7 @@ final class SaveBugs {
                             return savedTags(slot) != null || super.store(slot, tags);
                         }
                     }),
+            // Replacing a slot's saved tags is treated as an error.
             bug("swap", "save-fails-on-old-tags", "tiny-sync", AGREEMENT)
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -66,12 +79,14 @@ final class SaveBugs {
                             return super.store(slot, tags) && !old;
                         }
                     }),
+            // Swap-out of a zero-filled page does not save its tags.
             bug("swap", "save-skips-zeroes", "tiny-sync", "NoLostTags").in(Reclaim.class, k -> new Reclaim(k) {
                 @Override
                 protected boolean prepareToSwap(int pfn, int slot) {
                     return k.frames.data(pfn) == 0 || super.prepareToSwap(pfn, slot);
                 }
             }),
+            // A failed zswap store leaves the slot's old content.
             bug("swap", "failed-store-keeps-older-content", "tiny-sync", "NoLostData")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -81,6 +96,7 @@ final class SaveBugs {
                             }
                         }
                     }),
+            // Flushing the swap slot cache leaks saved tags.
             bug("swap", "flush-slot-forgets-invalidate", "tiny-swap", "NoLeakedTagStorage")
                     .in(FlushSlot.class, k -> new FlushSlot(k) {
                         @Override
@@ -88,11 +104,13 @@ final class SaveBugs {
                             k.swap.setFree(slot);
                         }
                     }),
+            // swap_range_free leaks saved tags.
             bug("swap", "swap-range-free-forgets-invalidate", "tiny-sync", "NoLeakedTagStorage")
                     .in(Release.class, k -> new Release(k) {
                         @Override
                         protected void invalidate(int slot) {}
                     }),
+            // swapoff drains the swap slot cache but leaks saved tags.
             bug("swap", "swapoff-forgets-invalidate", "small-mix", "NoLeakedTagStorage")
                     .in(Swapoff.class, k -> new Swapoff(k) {
                         @Override

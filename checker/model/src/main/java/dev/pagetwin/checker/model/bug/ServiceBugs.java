@@ -15,12 +15,18 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
- * Misuse of the services that a user's design gets. Only these bugs show that the implementation notices such misuse.
+ * Bugs in which hooks misuse the services that the implementation offers them, such as buffers and blocks of tag
+ * storage. Only these bugs show that the implementation notices such misuse.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The last three strings are the bug's id, the preset
+ * (machine and operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any
+ * difference from the specification. The faulty code follows. See {@link Row}.
  */
 final class ServiceBugs {
     private ServiceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // A save never frees the buffer that it read the tags into.
             bug("swap", "save-leaks-its-buffer", "swap+madv-free", "NoLeakedTagStorage")
                     .inHooks(() -> new BufferedSave() {
                         @Override
@@ -28,6 +34,7 @@ final class ServiceBugs {
                             return store(slot, buffer);
                         }
                     }),
+            // A save copies the tags from a buffer that it has freed.
             bug("swap", "save-reads-freed-buffer", "tiny-sync", "NoLostTags").inHooks(() -> new BufferedSave() {
                 @Override
                 protected boolean storeAndFree(int slot, byte[] buffer) {
@@ -35,21 +42,25 @@ final class ServiceBugs {
                     return store(slot, buffer);
                 }
             }),
+            // Tag storage hooks never release a block.
             storage("tagstorage-hooks-keep-block", "tag-storage+zap", "NoLeakedTagStorage")
                     .in(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void release(int block) {}
                     })),
+            // Tag storage hooks release a block with dirty tag lines.
             storage("tagstorage-hooks-release-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .in(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void cleanTags(int pfn) {}
                     })),
+            // Tag storage hooks take a block with dirty data lines.
             storage("tagstorage-hooks-take-dirty-block", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .in(hooked(() -> new CountedBlocks() {
                         @Override
                         protected void cleanData(int block) {}
                     })),
+            // Tag storage hooks keep an idle block under memory pressure.
             storage("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
                     .byProgress()
                     .in(hooked(() -> new CountedBlocks() {
@@ -60,6 +71,7 @@ final class ServiceBugs {
                         public void reclaim(int block) {}
                     })));
 
+    /** The reference implementation, with its tag storage managed by the given hooks. */
     private static Design hooked(Supplier<CountedBlocks> designs) {
         return Row.hooks(designs::get).with(TagStorage.class, k -> {
             CountedBlocks design = (CountedBlocks) k.arch;
@@ -91,24 +103,24 @@ final class ServiceBugs {
         private TagStorageEnv storage;
 
         /** For each block, 0 if it is not taken, and else one more than the number of its pages. */
-        private long[] holds;
+        private long[] usersPlusOne;
 
         @Override
         public void attach(TagStorageEnv services) {
             storage = services;
-            holds = new long[storage.geometry().frames()];
+            usersPlusOne = new long[storage.geometry().frames()];
         }
 
         @Override
         public void reserve(int head, int pages) {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 int block = storage.blockOf(pfn);
-                if (holds[block] == 0) {
-                    holds[block] = 1;
+                if (usersPlusOne[block] == 0) {
+                    usersPlusOne[block] = 1;
                     storage.takeBlock(block);
                     cleanData(block);
                 }
-                holds[block]++;
+                usersPlusOne[block]++;
             }
         }
 
@@ -117,7 +129,7 @@ final class ServiceBugs {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 cleanTags(pfn);
                 int block = storage.blockOf(pfn);
-                if (--holds[block] == 1) {
+                if (--usersPlusOne[block] == 1) {
                     release(block);
                 }
             }
@@ -132,20 +144,20 @@ final class ServiceBugs {
         }
 
         protected void release(int block) {
-            holds[block] = 0;
+            usersPlusOne[block] = 0;
             storage.releaseBlock(block);
         }
 
         @Override
         public long[] save() {
-            return LongStream.concat(LongStream.of(holds), LongStream.of(super.save()))
+            return LongStream.concat(LongStream.of(usersPlusOne), LongStream.of(super.save()))
                     .toArray();
         }
 
         @Override
         public void load(long[] saved) {
-            holds = Arrays.copyOf(saved, holds.length);
-            super.load(Arrays.copyOfRange(saved, holds.length, saved.length));
+            usersPlusOne = Arrays.copyOf(saved, usersPlusOne.length);
+            super.load(Arrays.copyOfRange(saved, usersPlusOne.length, saved.length));
         }
     }
 }

@@ -23,11 +23,19 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Bugs in reserving and releasing dynamic tag storage. */
+/**
+ * Bugs in reserving and releasing dynamic tag storage.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
+ * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
+ * from the specification. The faulty code follows, mostly as a subclass of one part of the kernel {@code k}. See
+ * {@link Row}.
+ */
 final class StorageBugs {
     private StorageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Freeing a page that was never tagged leaks its tag storage.
             storage("tagstorage-free-if-tagged", "tag-storage+zap", "TagBlockCountMatchesUsers")
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -36,6 +44,7 @@ final class StorageBugs {
                             return frames.tagged(head);
                         }
                     }),
+            // A failed tag storage reservation is treated as success.
             storage("tagstorage-failure-is-success", "tag-storage+migration", "TagBlockHoldsTagsOrData")
                     .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
@@ -45,6 +54,7 @@ final class StorageBugs {
                             setReserved(head, frames.pages(head));
                         }
                     }),
+            // An interrupted tag storage reservation returns success.
             storage("tagstorage-signal-is-success", "tag-storage+mprotect+migration", AGREEMENT)
                     .from("derived from RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
@@ -56,16 +66,19 @@ final class StorageBugs {
                             }
                         }
                     }),
+            // An interrupted reservation leaks its tag storage block.
             storage("tagstorage-failed-claim-keeps-blocks", "tag-storage+mprotect+migration", AGREEMENT)
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void abort(@PfnNo int pfn, int why) {}
                     }),
+            // A tagged allocation that fails keeps its page.
             storage("tagstorage-failed-alloc-leaks-page", "tiny-storage-alloc", "RefcountMatchesReferences")
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
                         protected void freeNewFolio(@PfnNo int pfn) {}
                     }),
+            // A tagged allocation zeroes tags before data has left the block.
             storage("tagstorage-alloc-zeroes-tags-early", "tiny-storage-alloc", "ProgramReadsItsData")
                     .in(TaggedAlloc.class, k -> new TaggedAlloc(k) {
                         @Override
@@ -74,6 +87,7 @@ final class StorageBugs {
                             k.frames.zeroTags(pfn);
                         }
                     }),
+            // A fault retries forever on a pinned tag storage block.
             storage("tagstorage-retries-forever", "tiny-storage-protect", AGREEMENT)
                     .from("review of RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
@@ -82,6 +96,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
+            // A fault migrates a pinned folio when its tag storage is pinned too.
             storage("tagstorage-moves-pinned-folio", "tiny-storage-pinned", AGREEMENT)
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
@@ -90,6 +105,7 @@ final class StorageBugs {
                             return false;
                         }
                     }),
+            // A tag storage page is mapped tagged.
             storage("tagstorage-tags-storage", "tag-storage+mprotect+migration", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Storage.class, k -> new Storage(k) {
@@ -98,6 +114,7 @@ final class StorageBugs {
                             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
                         }
                     }),
+            // A fault maps a page tagged without reserving tag storage.
             storage("tagstorage-maps-unreserved", "tag-storage+mprotect+migration", "SuccessHasItsEffect")
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
@@ -105,6 +122,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
+            // mprotect installs an accessible tagged PTE for a page without tag storage.
             storage("tagstorage-pte-not-prot-none", "tag-storage+mprotect+ptrace", "AccessibleTagsHaveStorage")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(Mapping.class, k -> new Mapping(k) {
@@ -113,6 +131,7 @@ final class StorageBugs {
                             return pte;
                         }
                     }),
+            // A PTE made PROT_NONE for tag storage loses its tagged memory type.
             storage(
                             "tagstorage-prot-none-loses-attribute",
                             "tag-storage+mprotect+ptrace",
@@ -124,6 +143,7 @@ final class StorageBugs {
                                     PteCodec.pfn(pte), PteCodec.prot(pte), /* tagged= */ false, PteCodec.isDirty(pte)));
                         }
                     }),
+            // mprotect clears VM_MTE while a page waits for tag storage.
             storage("tagstorage-mprotect-clears-vm-mte", "medium-storage", "PteWithoutStorageIsProtNone")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -131,6 +151,7 @@ final class StorageBugs {
                             return VmaFlags.changed(vma, prot, mte);
                         }
                     }),
+            // A tag storage page is marked as having tag storage itself.
             storage("tagstorage-storage-counts-as-reserved", "tag-storage+migration", "StorageIsNotTagged")
                     .in(PageAlloc.class, k -> new PageAlloc(k) {
                         @Override
@@ -141,6 +162,7 @@ final class StorageBugs {
                             }
                         }
                     }),
+            // Two faults race to reserve one tag storage block.
             storage("tagstorage-two-claims", "tag-storage+fork+mprotect", "TagReservationsAreSerialised")
                     .in(Storage.class, k -> new Storage(k) {
                         @Override
@@ -148,6 +170,7 @@ final class StorageBugs {
                             return false;
                         }
                     }),
+            // PTRACE_POKEMTETAGS writes to a page without tag storage.
             storage("tagstorage-poke-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Ptrace.class, k -> new Ptrace(k) {
@@ -156,6 +179,7 @@ final class StorageBugs {
                             return PteCodec.isWaiting(pte) || super.followsWrite(pte);
                         }
                     }),
+            // PTRACE_PEEKMTETAGS reads a page without tag storage.
             storage("tagstorage-peek-unreserved", "tag-storage+mprotect+ptrace", AGREEMENT)
                     .from("RFC v2 of " + Subjects.TAG_STORAGE)
                     .in(Ptrace.class, k -> new Ptrace(k) {
@@ -164,6 +188,7 @@ final class StorageBugs {
                             return null;
                         }
                     }),
+            // A tagged allocation returns a tag storage page.
             storage("tagstorage-takes-tagged", "tag-storage+migration", AGREEMENT)
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(PageAlloc.class, k -> new PageAlloc(k) {
@@ -172,6 +197,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
+            // A tag storage block is allocated for data while it is being reserved.
             storage("tagstorage-data-under-claim", "tag-storage+fork+mprotect", AGREEMENT)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -179,6 +205,7 @@ final class StorageBugs {
                             return isStorage(frame) && users(blockAround(frame)) > 0;
                         }
                     }),
+            // A tag storage block is reserved while it holds data.
             storage("tagstorage-claims-data", "tag-storage+migration", AGREEMENT)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -186,6 +213,7 @@ final class StorageBugs {
                             return true;
                         }
                     }),
+            // A tag storage page gets a long-term pin.
             storage("tagstorage-longterm-pin", "tag-storage+mprotect+pin", AGREEMENT)
                     .in(Pin.class, k -> new Pin(k) {
                         @Override
@@ -193,18 +221,21 @@ final class StorageBugs {
                             return false;
                         }
                     }),
+            // A tag storage block is reserved with dirty data cache lines.
             storage("tagstorage-dirty-data-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateData(@PfnNo int block) {}
                     }),
+            // A tag storage block is released with dirty tag cache lines.
             storage("tagstorage-dirty-tag-lines", "tag-storage+migration", "CachesAreCleanAtChangeOfUse")
                     .from("synthetic: omits a safeguard of " + Subjects.TAG_STORAGE)
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {}
                     }),
+            // Only the last page's tag cache lines are cleaned.
             storage("tagstorage-cleans-last-page", "tag-storage+zap", "CachesAreCleanAtChangeOfUse")
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
@@ -216,6 +247,7 @@ final class StorageBugs {
                             }
                         }
                     }),
+            // A PTE made PROT_NONE for tag storage stays in its contpte block.
             storage("tagstorage-prot-none-keeps-cont", "tag-storage+contpte", "ContpteBlockIsWhole")
                     .in(PageTables.class, k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override

@@ -10,14 +10,22 @@ import dev.pagetwin.impl.arch.mte.store.TagRuns;
 import java.util.Arrays;
 import java.util.List;
 
-/** Bugs in alternative stores for saved tags: compressed, slab-backed and file-backed. */
+/**
+ * Bugs in alternative stores for saved tags: compressed, slab-backed and file-backed.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows. See {@link Row}.
+ */
 final class StoreBugs {
     private StoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // Tag compression drops the last of four runs.
             bug("swap", "compressed-drops-last-run", "medium", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new ThreeAtMost(n))) {}),
+                    .inHooks(() -> new MteSwapTags(n -> new CompressedTagStore(n, new DropsFourthRun(n))) {}),
+            // Tag compression loses a run that covers the whole page.
             bug("swap", "compressed-loses-longest-run", "tiny-runs", "NoLostTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSwapTags() {
@@ -26,24 +34,28 @@ final class StoreBugs {
                             return super.store(slot, isOneRun(tags) ? new byte[tags.length] : tags);
                         }
                     }),
+            // Tags spilled to a file are not read back with their page.
             bug("swap", "spilled-forgets-staging", "tiny-sync", "ProgramReadsItsTags")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
                     .inHooks(() -> new MteSpilled(0) {
                         @Override
                         protected void stage(int slot) {}
                     }),
+            // A freed tag buffer stays in the slot index.
             bug("swap", "slab-keeps-freed-object", "tiny-sync", "NoLeakedTagStorage")
                     .from("synthetic, from the review of " + Subjects.MTE_SWAP)
-                    .inHooks(() -> new MteSwapTags(Unforgetful::new) {}));
+                    .inHooks(() -> new MteSwapTags(KeepsFreedObjects::new) {}));
 
+    /** Whether all granules have the same tag. A byte holds two tags. */
     private static boolean isOneRun(byte[] tags) {
         byte[] uniform = new byte[tags.length];
         Arrays.fill(uniform, (byte) ((tags[0] & 0xf) * 0x11));
         return Arrays.equals(tags, uniform);
     }
 
-    private static final class ThreeAtMost extends TagRuns {
-        ThreeAtMost(int tagBytes) {
+    /** A run-length encoder that loses the last run of a page with exactly four runs of equal tags. */
+    private static final class DropsFourthRun extends TagRuns {
+        DropsFourthRun(int tagBytes) {
             super(2 * tagBytes);
         }
 
@@ -53,8 +65,8 @@ final class StoreBugs {
         }
     }
 
-    private static final class Unforgetful extends SlabTagStore {
-        Unforgetful(int tagBytes) {
+    private static final class KeepsFreedObjects extends SlabTagStore {
+        KeepsFreedObjects(int tagBytes) {
             super(tagBytes);
         }
 

@@ -12,11 +12,19 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Bugs that need more than one swap device. */
+/**
+ * Bugs that need more than one swap device.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. See {@link Row}.
+ */
 final class SwapDeviceBugs {
     private SwapDeviceBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // swapoff erases the saved tags of another swap device.
             bug("swap", "swapoff-invalidates-all-devices", "tiny-devices", "NoLostTags")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -26,12 +34,14 @@ final class SwapDeviceBugs {
                             }
                         }
                     }),
+            // Slots at the same offset on two swap devices share saved tags.
             bug("swap", "store-forgets-type", "tiny-devices", "NoLostTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 protected long key(int slot) {
                     return slot % env().geometry().slotsPerDevice();
                 }
             }),
+            // swapoff of the second swap device finishes while it is in use.
             bug("swap", "swapoff-checks-first-device", "tiny-devices", "DisabledSwapDeviceIsEmpty")
                     .in(Swapoff.class, k -> new Swapoff(k) {
                         @Override
@@ -39,6 +49,7 @@ final class SwapDeviceBugs {
                             return super.inUse(0);
                         }
                     }),
+            // A slot is allocated on a swap device during its swapoff.
             bug("swap", "allocation-ignores-swapoff", "tiny-devices", "NewSlotWasAvailable")
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
@@ -49,6 +60,7 @@ final class SwapDeviceBugs {
                             return inSwapoff ? k.guards.slotsAreFree(slot, order) : super.canAllocSlots(slot, order);
                         }
                     }),
+            // Slot allocation ignores swap device priority.
             bug("swap", "allocation-ignores-priority", "tiny-devices", AGREEMENT)
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override

@@ -13,11 +13,19 @@ import dev.pagetwin.impl.path.access.Ptrace;
 import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
-/** Bugs in initialising, copying and freeing the tags of resident pages, and in access to them through ptrace. */
+/**
+ * Bugs in initialising, copying and freeing the tags of resident pages, and in access to them through ptrace.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
+ */
 final class TagBugs {
     private TagBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // mprotect sets PG_mte_tagged without locking or clearing the tags.
             bug("vma", "mprotect-only-sets-flag", "swap+fork+mprotect", "ClearingPrecedesFlag")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -25,6 +33,7 @@ final class TagBugs {
                             env().setTagged(pfn);
                         }
                     }),
+            // The allocator sets PG_mte_tagged on a page with stale tags.
             bug("access", "allocator-flags-every-page", "swap+mremap", "NoStaleTags")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
@@ -33,6 +42,7 @@ final class TagBugs {
                             env().setTagged(pfn);
                         }
                     }),
+            // Tag initialisation sets PG_mte_tagged without zeroing the tags.
             bug("vma", "tag-init-does-not-zero", "swap+mremap", "FlagAfterTags")
                     .from("synthetic, based on commit c4c597f1b367")
                     .inHooks(() -> new MteSwapTags() {
@@ -41,20 +51,23 @@ final class TagBugs {
                             env().tryTagLock(pfn);
                         }
                     }),
+            // set_pte_at installs a tagged PTE without setting PG_mte_tagged.
             bug("access", "set-pte-forgets-tags", "swap+fork+mprotect", "ExposedTagsAreValid")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Mapping.class, k -> new Mapping(k) {
                         @Override
                         public void syncTags(int mm, int va, long pte) {}
                     }),
+            // Two processes race to initialise the tags of one page.
             bug("vma", "tag-lock-ignored", "swap+fork+mprotect", "TagLockHasOneHolder")
                     .from("fixed in Linux 6.2 by commit d77e59a8fccd")
-                    .in(Row.hooks(Wipe::new).with(Mapping.class, k -> new Mapping(k) {
+                    .in(Row.hooks(ClearsWithoutLock::new).with(Mapping.class, k -> new Mapping(k) {
                         @Override
                         public boolean waitsForTags(long pte) {
                             return false;
                         }
                     })),
+            // Without the tag lock, a second initialisation wipes stored tags.
             bug("vma", "tag-init-without-lock", "tiny-tag-init", "ProgramReadsItsTags")
                     .from("synthetic, based on commit d77e59a8fccd")
                     .inHooks(() -> new MteSwapTags() {
@@ -66,13 +79,16 @@ final class TagBugs {
                             }
                         }
                     }),
+            // The task that loses the tag lock still clears the tags.
             bug("vma", "tag-init-loser-clears", "tiny-tag-init", "ProgramReadsItsTags")
-                    .inHooks(Wipe::new),
+                    .inHooks(ClearsWithoutLock::new),
+            // A COW fault copies data but not tags.
             visible("fork", "cow-forgets-tags", "swap+fork", "ProgramReadsItsTags")
                     .in(Cow.class, k -> new Cow(k) {
                         @Override
                         protected void copyTags(int to, int from, boolean tagged) {}
                     }),
+            // A COW copy sets PG_mte_tagged before it copies the tags.
             bug("fork", "copy-sets-flag-early", "swap+fork", "FlagAfterTags")
                     .from("the ordering bug described in commit e059853d14ca")
                     .inHooks(() -> new MteSwapTags() {
@@ -82,6 +98,7 @@ final class TagBugs {
                             env().copyTags(to, from);
                         }
                     }),
+            // A COW copy of an untagged page gets PG_mte_tagged.
             bug("fork", "copy-flags-untagged-page", "swap+fork+mprotect", "FlagAfterTags")
                     .from("synthetic, based on commit a8e5e5146ad0")
                     .inHooks(() -> new MteSwapTags() {
@@ -91,6 +108,7 @@ final class TagBugs {
                             env().setTagged(to);
                         }
                     }),
+            // The allocator does not zero the tags of a new PROT_MTE page.
             bug("access", "new-page-keeps-tags", "swap+mremap", "FlagAfterTags").inHooks(() -> new MteSwapTags() {
                 @Override
                 public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {
@@ -99,11 +117,13 @@ final class TagBugs {
                     }
                 }
             }),
+            // A freed page keeps PG_mte_tagged.
             bug("access", "free-keeps-flag", "swap+mremap", "FreePageHasNoState")
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void freePagesPrepare(int pfn) {}
                     }),
+            // mprotect without PROT_MTE clears VM_MTE.
             bug("vma", "mprotect-drops-mte", "small-mix", "VmasChangeAsRequested")
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -111,11 +131,13 @@ final class TagBugs {
                             return VmaFlags.of(prot, mte);
                         }
                     }),
+            // PTRACE_POKEMTETAGS does not mark the page dirty.
             bug("access", "poke-forgets-dirty", "swap+madv-free+ptrace", "OnlyLazyFreeIsDiscardable")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected void markDirty(int pfn) {}
                     }),
+            // PTRACE_POKEMTETAGS writes to a read-only page without a write fault.
             bug("access", "poke-writes-read-only-page", "zap+ptrace", "AccessGoesThroughPte")
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
@@ -125,7 +147,7 @@ final class TagBugs {
                     }));
 
     /** Zeroes the tags even if another task holds {@code PG_mte_lock}. */
-    private static final class Wipe extends MteSwapTags {
+    private static final class ClearsWithoutLock extends MteSwapTags {
         @Override
         public void clearTags(int pfn) {
             env().tryTagLock(pfn);

@@ -12,11 +12,17 @@ import java.util.List;
 /**
  * Bugs in the shared zero page. Setting {@code PG_mte_tagged} on it is not seeded, because no modelled operation reads
  * its flag.
+ *
+ * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
+ * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
+ * {@code AGREEMENT} means any difference from the specification. The faulty code follows, mostly as a subclass of one
+ * part of the kernel {@code k}. A {@code visible} bug must show in the result of a step. See {@link Row}.
  */
 final class ZeroPageBugs {
     private ZeroPageBugs() {}
 
     static final List<SeededBug> ALL = List.of(
+            // The zero page's tags are never initialised.
             visible("fork", "zero-page-keeps-old-tags", "swap+zero-page", "LoadReturnsLastStore")
                     .from("synthetic, based on commit adfb6609c680")
                     .in(Ldg.class, k -> new Ldg(k) {
@@ -25,6 +31,7 @@ final class ZeroPageBugs {
                             return 1;
                         }
                     }),
+            // A COW copy of the zero page has stale tags.
             visible("fork", "zero-page-cow-keeps-tags", "zap+zero-page", "ProgramReadsItsTags")
                     .in(ZeroPage.class, k -> new ZeroPage(k) {
                         @Override
@@ -35,6 +42,7 @@ final class ZeroPageBugs {
                             }
                         }
                     }),
+            // mprotect skips a PTE that maps the zero page.
             bug("vma", "mprotect-skips-zero-page", "mprotect+zero-page", AGREEMENT)
                     .in(Mprotect.class, k -> new Mprotect(k) {
                         @Override
@@ -42,6 +50,7 @@ final class ZeroPageBugs {
                             return pte;
                         }
                     }),
+            // A folio split replaces a zero-filled tagged page with the zero page.
             bug("large", "remap-maps-zero-page", "tiny-split-zero", "ZeroPageReadsZero")
                     .from("fixed by commit 1ce6473d17e7")
                     .in(ZeroPage.class, k -> new ZeroPage(k) {

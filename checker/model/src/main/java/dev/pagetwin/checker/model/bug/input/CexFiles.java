@@ -22,7 +22,11 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Reads and writes counterexample files. */
+/**
+ * Finds, reads and writes the counterexample files that a user names on the command line. An argument may be a path,
+ * {@code -} for standard input, or the name of a seeded bug, which stands for that bug's file. Every problem becomes a
+ * {@link BadInput} with a message for the user.
+ */
 public final class CexFiles {
     private CexFiles() {}
 
@@ -35,7 +39,10 @@ public final class CexFiles {
         return input(file).steps();
     }
 
-    /** The bytes of a counterexample in either format. Standard input can be read only once. */
+    /**
+     * The unparsed bytes of a counterexample, which has either model steps or a real kernel's system calls. They are
+     * kept because standard input can be read only once, and the caller must look at them to choose a parser.
+     */
     public record Input(String name, byte[] bytes) {
         /**
          * Whether the file or mail holds a kernel's counterexample, which has system calls in place of steps.
@@ -115,11 +122,11 @@ public final class CexFiles {
     /**
      * Reports a problem of the file, if there is one.
      *
-     * @throws BadInput if {@code wrong} is not null
+     * @throws BadInput if {@code problem} is not null
      */
-    public static void check(CexFile file, @Nullable String wrong) {
-        if (wrong != null) {
-            throw new BadInput(file.name() + ": " + wrong);
+    public static void check(CexFile file, @Nullable String problem) {
+        if (problem != null) {
+            throw new BadInput(file.name() + ": " + problem);
         }
     }
 
@@ -152,9 +159,9 @@ public final class CexFiles {
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
         // The manual names committed files by their paths from the top of a checkout, which work in any directory.
-        boolean isCommitted = StreamSupport.stream(argument.spliterator(), false)
+        boolean namesCounterexampleDirectory = StreamSupport.stream(argument.spliterator(), false)
                 .anyMatch(name -> name.toString().equals("counterexamples"));
-        if (!isCommitted) {
+        if (!namesCounterexampleDirectory) {
             return argument;
         }
         Path committed = Counterexamples.directory().resolveSibling(argument.toString());

@@ -16,7 +16,8 @@ import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A serialisable reference to a design (an implementation under test), for remote workers.
+ * Tells the workers of a cluster how to load a design (an implementation under test). A loaded design cannot be
+ * serialised, so jobs carry this record, and each worker calls {@link #design}.
  *
  * @param bug the id of the seeded bug that supplies the design, or null
  * @param name the design's name, or its class name with any parameters
@@ -43,7 +44,7 @@ public record DesignName(
     }
 
     /**
-     * The same design for workers that cannot read the class path.
+     * Returns a copy that carries the contents of the class path, for workers that cannot read this machine's files.
      *
      * @throws BadInput if the class path cannot be read here
      */

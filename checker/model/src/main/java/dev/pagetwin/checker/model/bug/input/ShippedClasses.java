@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record ShippedClasses(UUID id, Cluster.Job<byte[]> archive) implements Serializable {
     private static final long serialVersionUID = 1L;
 
-    /** The design of the latest shipment. To load and inspect it takes longer than most tasks. */
+    /** Caches the design of the latest shipment, since loading and inspecting it takes longer than most jobs. */
     private static final Map<UUID, Design> LOADED = new HashMap<>();
 
     Design load(String name) throws DesignException {
