@@ -27,14 +27,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Answers reviewers' questions about a patch series by searching its model. */
+/**
+ * Answers the questions that reviewers asked about a kernel patch series, by checking its model. A {@link Review} lists
+ * the questions ({@link Concern}s), and a {@link Design} is the model of one version of the series. A question is
+ * answered in one of three ways:
+ *
+ * <ol>
+ *   <li>If it is known to uncover a bug, the counterexample that is committed in this repository is replayed.
+ *   <li>If there is none, or it does not show the bug on this design, the model is searched for that bug alone.
+ *   <li>If no bug is known, the question's preset (a small machine configuration) is searched exhaustively for any
+ *       failure.
+ * </ol>
+ */
 public final class Answers {
     private static final long SEED = 1;
-    private static final long STEPS = 5_000_000;
+    private static final long RANDOM_STEPS = 5_000_000;
 
     private final Function<Question, ExplorationResult> explorer;
     private final Stop stop;
-    private final Map<List<Object>, Answer> known = new HashMap<>();
+    private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
+    
+    private record DesignInPreset(Design design, String preset) {}
 
     /**
      * @param explorer runs an exhaustive search
@@ -99,6 +112,7 @@ public final class Answers {
         return answers;
     }
 
+    /** The bug that a question uncovers, transferred to this design if that is a proposed fix; null if it has none. */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
         return bug == null || design.equals(review.series()) ? bug : bug.of(design);
@@ -111,7 +125,8 @@ public final class Answers {
     }
 
     /**
-     * The failure of the bug's committed steps on its design; null if there is no file, or they do not show the bug.
+     * Replays the bug's committed counterexample on its design. Returns null if there is none, or it does not show the
+     * bug.
      */
     private @Nullable Answer replay(SeededBug bug) {
         Counterexample committed = stop.requested() ? null : bug.committed();
@@ -125,7 +140,7 @@ public final class Answers {
         }
         Counterexample failure = committed;
         if (!committed.design().equals(bug.design().name())) {
-            // The steps were shrunk for the series, and this is a proposed fix of it.
+            // The steps are minimal for the posted series, but perhaps not for this proposed fix of it.
             Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
             failure = Counterexample.found(
                     committed.id(),
@@ -145,7 +160,7 @@ public final class Answers {
         if (bug.compare() == Compare.RESULTS) {
             return searchAtRandom(bug);
         }
-        return answer(
+        return searchExhaustively(
                 question(bug.design(), bug.preset()).comparing(bug.compare()).onlyMatching(bug::shownBy), bug);
     }
 
@@ -167,12 +182,12 @@ public final class Answers {
 
     /** Searches a preset for any failure. Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
-        return known.computeIfAbsent(List.of(design, preset), key -> answer(question(design, preset), null));
+        return answersByDesignAndPreset.computeIfAbsent(new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), null));
     }
 
     /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
     private Answer searchAtRandom(SeededBug bug) {
-        Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(STEPS), Progress.NONE);
+        Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
                 Presets.get(bug.preset()),
@@ -185,7 +200,8 @@ public final class Answers {
         return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
-    private Answer answer(Question question, @Nullable SeededBug bug) {
+    /** Runs a search, and turns its failure, if any, into a counterexample for the given bug. */
+    private Answer searchExhaustively(Question question, @Nullable SeededBug bug) {
         Preset preset = question.preset();
         Design design = question.design();
         if (design == null) {

@@ -18,8 +18,13 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Dynamic tag storage: compares the tag blocks that 2^order data pages need with those reserved by each version of the
- * patch series and by the reference implementation.
+ * Checks the arithmetic of the dynamic tag storage patch series. The MTE tags of a <em>region</em> of data pages live
+ * in tag storage pages, each of which covers {@link Region#RATIO} data pages. Tag storage is reserved in
+ * <em>blocks</em> of one or more such pages.
+ *
+ * <p>When 2^order data pages are allocated, the kernel computes the range of blocks to reserve. Each version of the
+ * series has its own {@link Formula} for that. This class compares what each formula reserves with what is really
+ * needed: for a few single allocations ({@link #questions}), and for all orders and positions ({@link #grid}).
  */
 public final class BlockReservation {
     /** The name on the command line. */
@@ -34,9 +39,15 @@ public final class BlockReservation {
             new Formula("v3", RfcBlockRange.V3::new),
             new Formula("ours", BlockRange::new));
 
-    private static final List<Integer> SIZES = List.of(1, 2, 3, 4, 8, 16, 32);
-    private static final List<Integer> SIZES_OFF_START = List.of(1, 2, 3);
-    private static final int OFF_START = Region.RATIO / 2;
+    /** The block sizes of the grid, in tag storage pages. */
+    private static final List<Integer> BLOCK_SIZES = List.of(1, 2, 3, 4, 8, 16, 32);
+
+    private static final List<Integer> BLOCK_SIZES_OF_UNALIGNED_REGION = List.of(1, 2, 3);
+
+    /** The first PFN of a region that starts in the middle of what one tag storage page would cover. */
+    private static final int UNALIGNED_START = Region.RATIO / 2;
+
+    /** The grid has the orders 0 to 10. */
     private static final int ORDERS = 11;
 
     private BlockReservation() {}
@@ -82,6 +93,7 @@ public final class BlockReservation {
      *
      * @param start the region's first data PFN
      * @param size the number of data pages in the region
+     * @param block the tag storage pages in a block
      * @param first the allocation's first PFN
      */
     public record Question(String question, int start, int size, int block, int order, int first) {
@@ -99,14 +111,14 @@ public final class BlockReservation {
         }
 
         /** The reservation that a formula makes for this allocation. */
-        public Reserved reserved(Formula way) {
-            return way.reserved(region(), first, pages());
+        public Reserved reserved(Formula formula) {
+            return formula.reserved(region(), first, pages());
         }
 
         /** How many pages are reserved beyond the region's end. */
-        public int beyond(Formula way) {
+        public int beyond(Formula formula) {
             Region region = region();
-            BlockRange range = way.in(region);
+            BlockRange range = formula.in(region);
             int end = range.start(range.first(first) + range.count(first, pages()));
             return Math.max(end - region.tagStart() - region.tagPages(), 0);
         }
@@ -129,34 +141,35 @@ public final class BlockReservation {
             int needed,
             List<Reserved> reserved) {}
 
-    private record Answer(int needed, List<Reserved> reserved) {}
+    /** The number of blocks that one allocation needs, and what each formula reserves for it. */
+    private record Outcome(int needed, List<Reserved> reserved) {}
 
     /** The questions. The first comes from the review of v2. */
     public static List<Question> questions() {
         return List.of(
-                new Question("Order 6, blocks of 2 pages: how many pages?", 0, 1024, 2, 6, 0),
+                new Question("Order 6, blocks of 2 pages: how many pages?", /* start= */ 0, /* size= */ 1024, /* block= */ 2, /* order= */ 6, /* first= */ 0),
                 new Question("Order 7, blocks of 2 pages: are they enough?", 0, 1024, 2, 7, 0),
                 new Question("Order 6, blocks of 3 pages, at page 64: are they enough?", 0, 1024, 3, 6, 64),
-                new Question("Order 5 at page 32, the region starts at page 16: enough?", OFF_START, 1024, 1, 5, 32),
+                new Question("Order 5 at page 32, the region starts at page 16: enough?", UNALIGNED_START, 1024, 1, 5, 32),
                 new Question("Order 9, blocks of 2 pages, at the region's end: past it?", 0, 1024, 2, 9, 512));
     }
 
     /** Results for every order and aligned folio position, with several block sizes. */
     public static List<Row> grid() {
         List<Row> rows = new ArrayList<>();
-        SIZES.forEach(block -> rows.addAll(rows(0, block)));
-        SIZES_OFF_START.forEach(block -> rows.addAll(rows(OFF_START, block)));
+        BLOCK_SIZES.forEach(block -> rows.addAll(rows(0, block)));
+        BLOCK_SIZES_OF_UNALIGNED_REGION.forEach(block -> rows.addAll(rows(UNALIGNED_START, block)));
         return rows;
     }
 
     private static List<Row> rows(int start, int block) {
         List<Row> rows = new ArrayList<>();
         for (int order = 0; order < ORDERS; order++) {
-            Map<Answer, SortedSet<Integer>> answers = answers(start, block, order);
-            for (Map.Entry<Answer, SortedSet<Integer>> entry : answers.entrySet()) {
-                Answer answer = entry.getKey();
+            Map<Outcome, SortedSet<Integer>> outcomes = outcomesByPosition(start, block, order);
+            for (Map.Entry<Outcome, SortedSet<Integer>> entry : outcomes.entrySet()) {
+                Outcome outcome = entry.getKey();
                 List<Integer> at = List.copyOf(entry.getValue());
-                rows.add(new Row(start, block, order, at, answers.size() == 1, answer.needed(), answer.reserved()));
+                rows.add(new Row(start, block, order, at, outcomes.size() == 1, outcome.needed(), outcome.reserved()));
             }
         }
         rows.sort(Comparator.comparing(Row::order)
@@ -164,27 +177,33 @@ public final class BlockReservation {
         return rows;
     }
 
-    private static Map<Answer, SortedSet<Integer>> answers(int start, int block, int order) {
+    /**
+     * Tries an allocation of this order at every aligned position. Returns each distinct outcome, with the positions
+     * that give it. A position is given as the index, within its block, of the tag storage page that covers the first
+     * page.
+     */
+    private static Map<Outcome, SortedSet<Integer>> outcomesByPosition(int start, int block, int order) {
         int pages = 1 << order;
-        int span = Region.RATIO * block;
+        int dataPagesPerBlock = Region.RATIO * block;
         // Offsets repeat beyond this point.
-        int end = start + pages + pages * span;
+        int end = start + pages + pages * dataPagesPerBlock;
         Region region = region(start, end + pages - start, block);
-        Map<Answer, SortedSet<Integer>> answers = new LinkedHashMap<>();
+        Map<Outcome, SortedSet<Integer>> outcomes = new LinkedHashMap<>();
         Set<Integer> seen = new HashSet<>();
-        for (int first = start + (-start & pages - 1); first < end; first += pages) {
-            int off = (first - start) % span;
-            if (seen.add(off)) {
+        int firstAligned = (start + pages - 1) / pages * pages;
+        for (int first = firstAligned; first < end; first += pages) {
+            int offset = (first - start) % dataPagesPerBlock;
+            if (seen.add(offset)) {
                 int at = first;
-                Answer answer = new Answer(
+                Outcome outcome = new Outcome(
                         Blocks.of(region, first, pages).count(),
                         FORMULAS.stream()
-                                .map(way -> way.reserved(region, at, pages))
+                                .map(formula -> formula.reserved(region, at, pages))
                                 .toList());
-                answers.computeIfAbsent(answer, fresh -> new TreeSet<>()).add(off / Region.RATIO);
+                outcomes.computeIfAbsent(outcome, key -> new TreeSet<>()).add(offset / Region.RATIO);
             }
         }
-        return answers;
+        return outcomes;
     }
 
     /** A region of data pages followed by just enough tag blocks. */

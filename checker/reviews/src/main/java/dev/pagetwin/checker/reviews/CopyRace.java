@@ -7,8 +7,9 @@ import dev.pagetwin.checker.reviews.Answers.Answer;
 import java.util.List;
 
 /**
- * One answer to the race of the tag storage thread: migration allocates an untagged destination, mprotect tags the
- * source, and {@code copy_highpage} has no tag storage to copy to.
+ * One way to handle a race from the review of dynamic tag storage, and whether it is correct. In the race, migration
+ * allocates an untagged destination, and then mprotect tags the source. {@code copy_highpage} now has tags to copy, but
+ * no tag storage to copy them to.
  *
  * @param handling what the copy then does with the tags
  * @param answer the result of an exhaustive search
@@ -19,8 +20,8 @@ public record CopyRace(String handling, Answer answer) {
             "mprotect(PROT_MTE) tags a page after migration has allocated an untagged destination. Does the copy keep the tags?";
 
     /**
-     * Searches the two ways to ignore the race, and the series' safeguard, done right and as in v3. v2 is left out,
-     * since its other bugs end the search.
+     * Checks four ways: two that ignore the race, the series' safeguard done right, and that safeguard as v3 has it.
+     * Version 2 is left out, since its other bugs would end the search.
      */
     public static List<CopyRace> answers(Answers answers) {
         SeededBug writes = Review.bug("tagstorage-mprotect-race-writes-tags");

@@ -14,7 +14,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A patch series, its reviewers' questions, and alternative designs.
+ * A kernel patch series with the questions that its reviewers asked, for {@link Answers} to check on the model. A
+ * {@link Design} is the model of one version of the series. The constants of this class are the available reviews.
+ *
+ * <p>Each question names the property at risk and a preset, the small machine configuration to search. It is written in
+ * one of four ways:
+ *
+ * <ul>
+ *   <li>{@code uncovering}: it uncovers a bug that is registered in {@link SeededBugs}, which gives both.
+ *   <li>{@code Withheld}: it uncovers a bug whose steps are not in this repository, so a search must find them.
+ *   <li>{@code posted}: it is expected to pass on the series as posted.
+ *   <li>{@code new Concern}: it is expected to pass once the known bugs of the series are fixed.
+ * </ul>
  *
  * @param name the name on the command line
  * @param series the design as posted
@@ -25,6 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Review(
         String name, Design series, Design rest, List<Design> proposals, List<Design> others, List<Concern> concerns) {
+    /** The series that saves SPARC ADI tags across swap and migration. */
     private static final Review ADI = new Review(
             "adi",
             AdiDesign.POSTED,
@@ -34,13 +46,13 @@ public record Review(
             List.of(
                     new Withheld("Saving tags fails: is the swap count restored?", "adi-swap-count")
                             .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "SwapCountMatchesEntries"),
-                    concern("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
+                    uncovering("The save succeeds, the page is pinned: is it undone?", "adi-failed-unmap-leaks-tags"),
                     new Withheld("swapoff maps the page (unuse_pte): are the tags back?", "adi-swapoff")
                             .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "ProgramReadsItsTags"),
                     new Withheld("A fault maps the page: are tags restored first?", "adi-fault")
                             .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "FlagAfterTags"),
-                    concern("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
-                    concern("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
+                    uncovering("Migration succeeds or fails: are saved tags freed?", "adi-migration-leaks-tags"),
+                    uncovering("The swap entry is zapped: are saved tags freed?", "adi-zap-leaks-tags"),
                     new Withheld("mremap moves the swap entry: do its tags follow?", "adi-mremap")
                             .in(AdiDesign.POSTED, "mremap+adi", Compare.STATE, "NoLostTags"),
                     new Withheld("mprotect: does a program see only its own tags?", "adi-mprotect")
@@ -49,13 +61,13 @@ public record Review(
                             .in(AdiDesign.POSTED, "tiny-adi", Compare.STATE, "NoLostTags"),
                     new Withheld("shmem is swapped out: are its tags saved?", "adi-shmem")
                             .in(AdiDesign.POSTED, "tiny-adi-shmem", Compare.STATE, "NoLostTags"),
-                    concern("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
+                    uncovering("THP split, then migration by PTE: are all saved tags freed?", "adi-split-leaks-tags"),
                     posted("A PMD-mapped THP migrates: do its tags follow?", "NoLostTags", "tiny-adi-pmd"),
                     posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
     /**
-     * A later kernel frees the slot before it sets the PTE. That has its own question, so the others ask about Linux
-     * 5.10.
+     * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE. That has a question
+     * of its own, so the other questions use presets of Linux 5.10 where it matters.
      */
     private static final Review MTE_2020 = new Review(
             "mte-2020",
@@ -66,9 +78,9 @@ public record Review(
             List.of(
                     new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
                             .in(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
-                    concern("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
-                    concern("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
-                    concern("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
+                    uncovering("The kernel frees the slot first, as from 5.18 on?", "mte-implicit-slot-freed-first"),
+                    uncovering("Tags restored in the swap cache: are they saved again?", "mte-cached-forgets-drop"),
+                    uncovering("The tags are restored twice: is it harmless?", "mte-2020-restores-over-newer-tags"),
                     new Concern("Readahead reads an unmapped page: are tags kept?", "NoLostTags", "tiny-pair"),
                     new Concern("fork: does the child get the tags?", "ProgramReadsItsTags", "swap+fork@linux-5.10"),
                     new Concern(
@@ -83,6 +95,7 @@ public record Review(
                             "The page migrates: do its tags follow?", "NoLostTags", "swap+fork+migration@linux-5.10"),
                     new Concern("shmem is swapped in without a PTE: tags restored?", "NoLostTags", "swapoff+shmem")));
 
+    /** The arm64 series for contiguous PTE mappings, in its version 2. */
     private static final Review CONTPTE = new Review(
             "contpte",
             ContpteDesign.V2,
@@ -142,10 +155,10 @@ public record Review(
                             "COW replaces a page in a block: is it unfolded?",
                             "ContpteBlockIsOneFolio",
                             "contpte+fork"),
-                    concern("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
+                    uncovering("exit clears PTEs one by one: does the block stay valid?", "contpte-v2-exit-keeps-cont"),
                     new Withheld("Is every device fault resolved?", "contpte-v2-device")
                             .in(ContpteDesign.V2, "tiny-contpte-four", Compare.STATE, SeededBug.AGREEMENT),
-                    concern("Flags are set in a block, as in v1: is it flushed?", "flags-forget-flush")));
+                    uncovering("Flags are set in a block, as in v1: is it flushed?", "flags-forget-flush")));
 
     /** All available reviews. */
     public static final List<Review> ALL = List.of(ADI, MTE_2020, CONTPTE);
@@ -157,7 +170,7 @@ public record Review(
         }
     }
 
-    private static Concern concern(String question, String bug) {
+    private static Concern uncovering(String question, String bug) {
         return new Concern(question, bug(bug));
     }
 

@@ -13,9 +13,16 @@ import org.apache.spark.api.plugin.PluginContext;
 import org.apache.spark.api.plugin.SparkPlugin;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The plugin that lets a running job call the driver, over Spark's own connection. */
+/**
+ * A Spark plugin that lets a job on an executor call back to the driver, over Spark's own connection. The driver
+ * registers a handler under a random id with {@link #open}, and puts the returned handle into the job. A call on the
+ * executor sends the id and a message, and returns the handler's reply.
+ */
 public final class Callbacks implements SparkPlugin {
+    /** On the driver: the open handlers by id. */
     private static final Map<String, UnaryOperator<String>> HANDLERS = new ConcurrentHashMap<>();
+
+    /** On an executor: its connection to the driver, once Spark has loaded the plugin. */
     private static volatile @Nullable PluginContext executor;
 
     private record Handle(String id) implements Cluster.Callback {
@@ -35,7 +42,7 @@ public final class Callbacks implements SparkPlugin {
                 return (String) context.ask(new String[] {id, message});
             } catch (Exception e) {
                 throw new UncheckedIOException(
-                        new ClusterException("an executor cannot call the driver: " + SparkEngine.line(e)));
+                        new ClusterException("an executor cannot call the driver: " + SparkEngine.firstLine(e)));
             }
         }
 
@@ -57,11 +64,13 @@ public final class Callbacks implements SparkPlugin {
             @Override
             public Object receive(Object message) {
                 String[] parts = (String[]) message;
-                UnaryOperator<String> handler = HANDLERS.get(parts[0]);
+                String id = parts[0];
+                String text = parts[1];
+                UnaryOperator<String> handler = HANDLERS.get(id);
                 if (handler == null) {
                     throw new IllegalStateException("the job has ended");
                 }
-                return handler.apply(parts[1]);
+                return handler.apply(text);
             }
         };
     }

@@ -28,44 +28,61 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.broadcast.Broadcast;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A {@link Cluster} backed by a Spark context. */
+/**
+ * A {@link Cluster} backed by a Spark context. It runs exhaustive searches through {@link SparkSearch}, and independent
+ * jobs, such as random tests, as one Spark task each.
+ *
+ * <p>A search divides its states by their hashes into <em>partitions</em>. A <em>shard</em> (the engine says slice) is
+ * a range of partitions that one Spark task works on.
+ */
 final class SparkCluster implements SearchCluster {
     /** Matches the local engine, so that both report the same traces. */
     private static final int PARTITIONS = 64;
 
     private static final int MAX_PARTITIONS = 1 << 12;
 
+    /** The shards for each local thread. With only one, threads would idle at the end of each level. */
+    private static final int SHARDS_PER_THREAD = 2;
+    
     private final JavaSparkContext spark;
     private final SparkSearch.Safety safety;
     private final @Nullable Path directory;
     private final int shards;
-    private final int firstShards;
+
+    /**
+     * The shards with which a search starts: one, unless the user has given a number. It may grow to {@link #shards}.
+     */
+    private final int initialShards;
+
     private final int partitions;
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /** @param directory a private checkpoint directory, deleted on close; or null */
-    SparkCluster(JavaSparkContext spark, ClusterOptions terms, boolean local, @Nullable Path directory)
+    SparkCluster(JavaSparkContext spark, ClusterOptions options, boolean local, @Nullable Path directory)
             throws ClusterException {
         this.spark = spark;
         spark.sc().addSparkListener(refusedTasks);
-        Duration checkpointInterval = terms.checkpointInterval();
+        Duration checkpointInterval = options.checkpointInterval();
         this.safety = new SparkSearch.Safety(
                 directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
-        // With one shard per thread, threads would idle at the end of each level.
-        int enough =
-                local ? Math.min(Integer.highestOneBit(4 * spark.defaultParallelism() - 1), PARTITIONS) : PARTITIONS;
-        this.shards = terms.shards() > 0 ? terms.shards() : enough;
-        this.firstShards = terms.shards() > 0 ? shards : 1;
-        this.partitions = Math.max(PARTITIONS, Integer.highestOneBit(2 * shards - 1));
+        int defaultShards =
+                local ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS) : PARTITIONS;
+        this.shards = options.shards() > 0 ? options.shards() : defaultShards;
+        this.initialShards = options.shards() > 0 ? shards : 1;
+        this.partitions = Math.max(PARTITIONS, roundUpToPowerOfTwo(shards));
         if (shards > MAX_PARTITIONS) {
             throw new ClusterException("--shards: found " + shards + ", expected at most " + MAX_PARTITIONS);
         }
     }
 
+    private static int roundUpToPowerOfTwo(int number) {
+        return Integer.highestOneBit(2 * number - 1);
+    }
+    
     @Override
     public String words() {
-        return "spark " + spark.version() + " at " + spark.master() + ", " + (firstShards < shards ? "up to " : "")
+        return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < shards ? "up to " : "")
                 + Phrases.count(shards, "shard");
     }
 
@@ -78,12 +95,12 @@ final class SparkCluster implements SearchCluster {
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
-            Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, firstShards);
+            Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, initialShards);
             SearchResult result = new SparkSearch(spark, order, shards, safety).run(observer);
             refusedTasks.check(spark);
             return result;
         } catch (Exception e) {
-            throw thrown(e);
+            throw translated(e);
         }
     }
 
@@ -95,7 +112,7 @@ final class SparkCluster implements SearchCluster {
     public <T extends Serializable> List<T> run(List<? extends Job<T>> jobs) throws IOException {
         List<byte[]> packed = new ArrayList<>();
         for (Job<T> job : jobs) {
-            packed.add(bytes(job));
+            packed.add(serialise(job));
         }
         try {
             List<T> results = new ArrayList<>();
@@ -103,13 +120,13 @@ final class SparkCluster implements SearchCluster {
                     .map(SparkCluster::runJob)
                     .collect()) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
-                T result = (T) object(answer);
+                T result = (T) deserialise(answer);
                 results.add(result);
             }
             refusedTasks.check(spark);
             return results;
         } catch (Exception e) {
-            throw thrown(e);
+            throw translated(e);
         }
     }
 
@@ -130,10 +147,10 @@ final class SparkCluster implements SearchCluster {
     }
 
     private static byte[] runJob(byte[] job) {
-        return bytes(((Job<?>) object(job)).run());
+        return serialise(((Job<?>) deserialise(job)).run());
     }
 
-    private static byte[] bytes(Object object) {
+    private static byte[] serialise(Object object) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
             out.writeObject(object);
@@ -143,8 +160,8 @@ final class SparkCluster implements SearchCluster {
         return bytes.toByteArray();
     }
 
-    private static Object object(byte[] bytes) {
-        try (ObjectInputStream in = new Reader(new ByteArrayInputStream(bytes))) {
+    private static Object deserialise(byte[] bytes) {
+        try (ObjectInputStream in = new ApplicationObjectStream(new ByteArrayInputStream(bytes))) {
             return in.readObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -154,8 +171,8 @@ final class SparkCluster implements SearchCluster {
     }
 
     /** Resolves classes from the application jar, which executors receive after they start. */
-    private static final class Reader extends ObjectInputStream {
-        private Reader(InputStream in) throws IOException {
+    private static final class ApplicationObjectStream extends ObjectInputStream {
+        private ApplicationObjectStream(InputStream in) throws IOException {
             super(in);
         }
 
@@ -166,8 +183,12 @@ final class SparkCluster implements SearchCluster {
         }
     }
 
-    /** Unwraps our own exceptions and reduces Spark's to one line. Scala does not declare checked exceptions. */
-    private static IOException thrown(Exception e) {
+    /**
+     * Turns the failure of a Spark job into the exception to throw. An exception from pagetwin's own code is unwrapped,
+     * and one from Spark is reduced to one line. Callers catch {@code Exception} because Scala does not declare checked
+     * exceptions.
+     */
+    private static IOException translated(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof ClusterException known) {
                 return known;
@@ -177,7 +198,7 @@ final class SparkCluster implements SearchCluster {
             }
         }
         if (e instanceof SparkException || e instanceof IOException) {
-            return new ClusterException("the cluster job failed: " + SparkEngine.line(e));
+            return new ClusterException("the cluster job failed: " + SparkEngine.firstLine(e));
         }
         if (e instanceof RuntimeException unchecked) {
             throw unchecked;
@@ -185,6 +206,7 @@ final class SparkCluster implements SearchCluster {
         return new IOException(e);
     }
 
+    /** Whether pagetwin's own code has thrown the exception. */
     private static boolean isOurs(RuntimeException e) {
         StackTraceElement[] trace = e.getStackTrace();
         return trace.length > 0 && trace[0].getClassName().startsWith("dev.pagetwin.");

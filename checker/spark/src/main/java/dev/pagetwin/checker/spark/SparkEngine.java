@@ -27,14 +27,23 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.serializer.KryoSerializer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Connects to Apache Spark for {@code --engine spark}. */
+/**
+ * Connects to Apache Spark for {@code --engine spark}.
+ *
+ * <p>It builds the Spark configuration from the user's options, starts a Spark context, and returns it as a
+ * {@link SparkCluster}. Spark tends to retry or wait in silence when a cluster is unusable, so this class probes the
+ * master and the executors first, and turns each failure into a one-line error.
+ */
 public final class SparkEngine implements ClusterProvider {
-    private static final String DEFAULT = "local[2]";
-    private static final String LOGS = "dev/pagetwin/checker/spark/log4j2.properties";
-    private static final String LOG_FILE = "log4j2.configurationFile";
-    private static final Pattern STANDALONE = Pattern.compile("spark://([^:,/]+):(\\d{1,5})");
-    private static final int WAIT_MILLIS = 5000;
-    private static final String EXECUTOR_WAIT = "spark.scheduler.maxRegisteredResourcesWaitingTime";
+    private static final String DEFAULT_MASTER = "local[2]";
+    private static final String LOG_CONFIG_RESOURCE = "dev/pagetwin/checker/spark/log4j2.properties";
+    private static final String LOG_CONFIG_PROPERTY = "log4j2.configurationFile";
+
+    /** The URL of a standalone master, such as {@code spark://host:7077}. The groups are the host and the port. */
+    private static final Pattern STANDALONE_MASTER = Pattern.compile("spark://([^:,/]+):(\\d{1,5})");
+
+    private static final int CONNECT_TIMEOUT_MILLIS = 5000;
+    private static final String EXECUTOR_WAIT_SETTING = "spark.scheduler.maxRegisteredResourcesWaitingTime";
 
     /** Default Spark settings; the user can override them. */
     private static final Map<String, String> SETTINGS = Map.of(
@@ -43,7 +52,7 @@ public final class SparkEngine implements ClusterProvider {
             "spark.log.level", "OFF",
             "spark.serializer", KryoSerializer.class.getName(),
             "spark.kryo.registrator", WordSerializers.class.getName(),
-            // A chunk's message never gets this large, but a summary can.
+            // The messages between shards never get this large, but the statistics of a shard can.
             "spark.kryoserializer.buffer.max", "512m",
             // Write shuffle output once, instead of one file per slice followed by a merge.
             "spark.shuffle.sort.bypassMergeThreshold", "1",
@@ -61,14 +70,14 @@ public final class SparkEngine implements ClusterProvider {
      *     checkpoint directory is missing or unusable
      */
     @Override
-    public SearchCluster connect(ClusterOptions terms) throws ClusterException {
-        if (System.getProperty(LOG_FILE) == null) {
-            System.setProperty(LOG_FILE, LOGS);
+    public SearchCluster connect(ClusterOptions options) throws ClusterException {
+        if (System.getProperty(LOG_CONFIG_PROPERTY) == null) {
+            System.setProperty(LOG_CONFIG_PROPERTY, LOG_CONFIG_RESOURCE);
         }
-        SparkConf conf = conf(terms);
+        SparkConf conf = configuration(options);
         String master = conf.get("spark.master");
-        boolean reliable = terms.checkpoint() != null;
-        if (!isLocal(master) && !reliable && terms.checkpointInterval() != null) {
+        boolean hasCheckpointDirectory = options.checkpoint() != null;
+        if (!isLocal(master) && !hasCheckpointDirectory && options.checkpointInterval() != null) {
             throw new ClusterException("--master " + master + ": needs --checkpoint, with a directory that all of its "
                     + "nodes share, to recover from executor failures");
         }
@@ -79,7 +88,7 @@ public final class SparkEngine implements ClusterProvider {
             if (!isLocal(master)) {
                 checkExecutors(spark, master);
             }
-            SparkCluster cluster = new SparkCluster(spark, terms, isLocal(master), directory(spark, terms));
+            SparkCluster cluster = new SparkCluster(spark, options, isLocal(master), createCheckpointDirectory(spark, options));
             opened = true;
             return cluster;
         } finally {
@@ -94,16 +103,16 @@ public final class SparkEngine implements ClusterProvider {
         return master.equals("local") || master.startsWith("local[");
     }
 
-    private static SparkConf conf(ClusterOptions terms) throws ClusterException {
+    private static SparkConf configuration(ClusterOptions options) throws ClusterException {
         SparkConf conf = new SparkConf();
-        terms.conf().forEach(conf::set);
+        options.conf().forEach(conf::set);
         SETTINGS.forEach(conf::setIfMissing);
         conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
-        String master = terms.master();
+        String master = options.master();
         if (master != null) {
             conf.setMaster(master);
         }
-        conf.setIfMissing("spark.master", DEFAULT);
+        conf.setIfMissing("spark.master", DEFAULT_MASTER);
         String url = conf.get("spark.master");
         // No other machine needs to reach this driver.
         if (isLocal(url) || url.startsWith("spark://127.0.0.1:")) {
@@ -134,30 +143,30 @@ public final class SparkEngine implements ClusterProvider {
 
     /** Fails fast if the master is unreachable. Spark would retry for a minute and then exit the process. */
     private static void checkReachable(String master) throws ClusterException {
-        Matcher m = STANDALONE.matcher(master);
-        if (!m.matches()) {
+        Matcher address = STANDALONE_MASTER.matcher(master);
+        if (!address.matches()) {
             return;
         }
         try (Socket socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(String.valueOf(m.group(1)), Integer.parseInt(String.valueOf(m.group(2)))),
-                    WAIT_MILLIS);
+                    new InetSocketAddress(String.valueOf(address.group(1)), Integer.parseInt(String.valueOf(address.group(2)))),
+                    CONNECT_TIMEOUT_MILLIS);
         } catch (IOException | IllegalArgumentException e) {
-            throw new ClusterException("--master " + master + ": no master answers (" + line(e) + ")");
+            throw new ClusterException("--master " + master + ": no master answers (" + firstLine(e) + ")");
         }
     }
 
-    /** Runs one task of pagetwin's. Spark would wait for ever, in silence, for executors that cannot start. */
+    /** Runs one empty task, with a timeout. Spark would wait for ever, in silence, for executors that cannot start. */
     private static void checkExecutors(JavaSparkContext spark, String master) throws ClusterException {
-        long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT, "30s");
+        long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT_SETTING, "30s");
         try {
             spark.parallelize(List.of(0), 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new ClusterException("--master " + master + ": no executor has started after " + seconds
-                    + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT);
+                    + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT_SETTING);
         } catch (ExecutionException | IllegalStateException e) {
             throw new ClusterException("--master " + master + ": the executors cannot start ("
-                    + line(Objects.requireNonNullElse(e.getCause(), e))
+                    + firstLine(Objects.requireNonNullElse(e.getCause(), e))
                     + "); see the workers' logs");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -169,19 +178,19 @@ public final class SparkEngine implements ClusterProvider {
         try {
             return new JavaSparkContext(conf);
         } catch (RuntimeException e) {
-            throw new ClusterException("--master " + master + ": cannot be used, " + line(e));
+            throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
         } catch (Exception e) {
             // Scala does not declare checked exceptions.
             if (e instanceof SparkException) {
-                throw new ClusterException("--master " + master + ": cannot be used, " + line(e));
+                throw new ClusterException("--master " + master + ": cannot be used, " + firstLine(e));
             }
             throw new IllegalStateException(e);
         }
     }
 
     /** Creates a private subdirectory of the checkpoint directory; returns null if there is none. */
-    private static @Nullable Path directory(JavaSparkContext spark, ClusterOptions terms) throws ClusterException {
-        String wanted = terms.checkpoint();
+    private static @Nullable Path createCheckpointDirectory(JavaSparkContext spark, ClusterOptions options) throws ClusterException {
+        String wanted = options.checkpoint();
         if (wanted == null) {
             return null;
         }
@@ -198,12 +207,12 @@ public final class SparkEngine implements ClusterProvider {
         } catch (ClusterException e) {
             throw e;
         } catch (IOException | IllegalArgumentException | UnsupportedOperationException e) {
-            throw new ClusterException("--checkpoint " + wanted + ": cannot be used, " + line(e));
+            throw new ClusterException("--checkpoint " + wanted + ": cannot be used, " + firstLine(e));
         }
     }
 
     /** The first line of the exception's message. */
-    static String line(Throwable e) {
+    static String firstLine(Throwable e) {
         String message =
                 String.valueOf(e.getMessage()).strip().lines().findFirst().orElse("");
         return message.isEmpty() || message.equals("null")

@@ -17,13 +17,22 @@ import org.apache.spark.api.java.JavaSparkContext;
 import org.apache.spark.storage.StorageLevel;
 
 /**
- * Breadth-first search on Spark, with one shuffle per level. The driver receives only totals and parent links.
- * A task costs as much as hundreds of states, so a search may start with few slices, and splits them as its levels
- * grow.
+ * Breadth-first search on Spark. The states are divided by their hashes into {@link Slice}s, one for each partition of
+ * an RDD. Each level of the search is one shuffle:
+ *
+ * <ol>
+ *   <li>{@link Tasks.Expand} turns each slice's frontier into messages with the successor states.
+ *   <li>Spark routes the messages to the slices that own those states.
+ *   <li>{@link Tasks.Accept} builds each next slice from the previous one and its messages.
+ * </ol>
+ *
+ * <p>The states stay on the executors. The driver receives only totals and, for a trace, single links from a state to
+ * its parent. A task costs as much as hundreds of states, so a search may start with few slices, and split them as its
+ * levels grow.
  */
 final class SparkSearch {
     /** Minimum ratio of the checkpoint interval to the duration of the last checkpoint. */
-    private static final int ONE_PART_IN = 5;
+    private static final int CHECKPOINT_INTERVAL_FACTOR = 5;
 
     /** The states of a level that make another slice worth its tasks. */
     private static final int STATES_PER_SLICE = 500;
@@ -31,10 +40,15 @@ final class SparkSearch {
     private final JavaSparkContext spark;
     private final int maxSlices;
     private final Safety safety;
+
+    /** Tells the tasks which search they work for. It is replaced when the slices are split. */
     private Workers.Order order;
-    private final List<JavaRDD<byte[][]>> links = new ArrayList<>();
-    private long lastSave = System.nanoTime();
-    private long saveNanos;
+
+    /** The parent links of every level so far, from which a trace is rebuilt. */
+    private final List<JavaRDD<byte[][]>> linksByLevel = new ArrayList<>();
+
+    private long lastCheckpointNanos = System.nanoTime();
+    private long checkpointDurationNanos;
 
     /**
      * Recovery settings for executor failures.
@@ -44,7 +58,11 @@ final class SparkSearch {
      */
     record Safety(boolean reliable, Duration checkpointInterval) {}
 
-    /** @param maxSlices the order's slices, which then stay as they are; or else a power of two, as those are */
+    /**
+     * Prepares a search that starts with the order's number of slices.
+     *
+     * @param maxSlices the number up to which slices are split. Either it equals the order's, or both are powers of two
+     */
     SparkSearch(JavaSparkContext spark, Workers.Order order, int maxSlices, Safety safety) {
         this.spark = spark;
         this.order = order;
@@ -60,25 +78,28 @@ final class SparkSearch {
         JavaPairRDD<Long, long[]> messages =
                 spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), 1);
         Workers.release(order, work);
-        List<JavaRDD<Slice>> held = List.of();
+        List<JavaRDD<Slice>> cached = List.of();
         try {
             do {
-                JavaRDD<Slice> next = level(before, messages, search);
-                held.forEach(slices -> slices.unpersist(false));
-                before = resized(next, search.frontier());
-                held = List.of(next, before);
+                JavaRDD<Slice> next = acceptLevel(before, messages, search);
+                cached.forEach(slices -> slices.unpersist(false));
+                before = splitIfLarge(next, search.frontier());
+                cached = List.of(next, before);
                 messages = before.mapPartitionsToPair(new Tasks.Expand(order, search.depth()));
             } while (search.hasMore());
             return search.outcome(this::origin);
         } finally {
-            held.forEach(slices -> slices.unpersist(false));
-            links.forEach(level -> level.unpersist(false));
+            cached.forEach(slices -> slices.unpersist(false));
+            linksByLevel.forEach(level -> level.unpersist(false));
             Workers.forget(order);
         }
     }
 
-    /** Slices are never joined again: that would move all visited states, for the sake of the last few levels. */
-    private JavaRDD<Slice> resized(JavaRDD<Slice> slices, long frontier) {
+    /**
+     * Splits the slices if the frontier has grown enough. They are never joined again, since that would move all
+     * visited states for the sake of the last few levels.
+     */
+    private JavaRDD<Slice> splitIfLarge(JavaRDD<Slice> slices, long frontier) {
         int wanted = (int) Math.min(maxSlices, Long.highestOneBit(frontier / STATES_PER_SLICE));
         if (wanted <= order.slices()) {
             return slices;
@@ -91,45 +112,52 @@ final class SparkSearch {
                 .persist(StorageLevel.MEMORY_AND_DISK());
     }
 
-    private JavaRDD<Slice> level(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
+    /**
+     * Shuffles the messages, builds the next slices, and passes their summaries to the coordinator. Checkpoints keep
+     * Spark from recomputing all levels after a failure: the links are saved at every level, the large slices only now
+     * and then.
+     */
+    private JavaRDD<Slice> acceptLevel(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
         JavaRDD<Slice> next = before.zipPartitions(
                         messages.repartitionAndSortWithinPartitions(new BySlice(order.slices())),
                         new Tasks.Accept(order))
                 .persist(StorageLevel.MEMORY_AND_DISK());
-        JavaRDD<byte[][]> origins = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
+        JavaRDD<byte[][]> links = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         long startNanos = System.nanoTime();
-        boolean saves = safety.reliable()
-                && startNanos - lastSave >= Math.max(safety.checkpointInterval().toNanos(), ONE_PART_IN * saveNanos);
+        long intervalNanos =
+                Math.max(safety.checkpointInterval().toNanos(), CHECKPOINT_INTERVAL_FACTOR * checkpointDurationNanos);
+        boolean checkpointsSlices = safety.reliable() && startNanos - lastCheckpointNanos >= intervalNanos;
         if (safety.reliable()) {
-            origins.checkpoint();
+            links.checkpoint();
         } else {
             next.rdd().localCheckpoint();
         }
-        if (saves) {
+        if (checkpointsSlices) {
             next.checkpoint();
         }
         List<long[]> summaries =
-                origins.zipPartitions(next, new Tasks.Summarise()).collect();
-        if (saves) {
-            lastSave = System.nanoTime();
-            saveNanos = lastSave - startNanos;
+                links.zipPartitions(next, new Tasks.Summarise()).collect();
+        if (checkpointsSlices) {
+            lastCheckpointNanos = System.nanoTime();
+            checkpointDurationNanos = lastCheckpointNanos - startNanos;
         }
-        links.add(origins);
+        linksByLevel.add(links);
         search.take(summaries);
         return next;
     }
 
+    /** Fetches the parent link of the state at a position of a level. */
     private Origins.Origin origin(int level, long position) {
-        int slices = links.get(level).getNumPartitions();
+        int slices = linksByLevel.get(level).getNumPartitions();
         int partitions = order.partitions();
-        int[] holder = {Slice.holding(position, slices, partitions)};
+        int[] owningSlice = {Slice.holding(position, slices, partitions)};
         // Look the link up on the executor, so that only one is sent to the driver.
-        long[] found = links.get(level)
+        long[] found = linksByLevel.get(level)
                 .map(slice -> {
                     Origins.Origin origin = Slice.origin(slice, position, slices, partitions);
                     return new long[] {origin.parent(), origin.ordinal()};
                 })
-                .collectPartitions(holder)[0]
+                .collectPartitions(owningSlice)[0]
                 .get(0);
         return new Origins.Origin(found[0], (int) found[1]);
     }

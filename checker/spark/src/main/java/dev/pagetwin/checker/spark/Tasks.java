@@ -10,7 +10,11 @@ import org.apache.spark.api.java.function.FlatMapFunction2;
 import org.apache.spark.api.java.function.PairFlatMapFunction;
 import scala.Tuple2;
 
-/** The Spark tasks that make up one search level. */
+/**
+ * The functions that Spark runs on the executors for one level of a {@link SparkSearch}. Each partition of an RDD holds
+ * one {@link Slice}, a shard of the state space. A message between slices travels as a pair of its address and its
+ * words.
+ */
 final class Tasks {
     private Tasks() {}
 
@@ -18,7 +22,7 @@ final class Tasks {
         return new Tuple2<>(message.address(), message.words());
     }
 
-    /** Expands a slice into shuffle messages, one chunk at a time. */
+    /** Expands a slice into messages, lazily. Once Spark has read the last one, the borrowed worker is released. */
     record Expand(Workers.Order order, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
         private static final long serialVersionUID = 1L;
 
@@ -29,13 +33,13 @@ final class Tasks {
             SentKeys sent = Workers.takeSent(order, work, slice.number(), level);
             Iterator<ShuffleMessage> messages = work.expand(slice, level, sent);
             return new Iterator<>() {
-                private boolean given;
+                private boolean released;
 
                 @Override
                 public boolean hasNext() {
-                    boolean more = !given && messages.hasNext();
-                    if (!more && !given) {
-                        given = true;
+                    boolean more = !released && messages.hasNext();
+                    if (!more && !released) {
+                        released = true;
                         Workers.release(order, sent);
                         Workers.release(order, work);
                     }
@@ -75,7 +79,7 @@ final class Tasks {
         }
     }
 
-    /** Splits a slice into smaller ones, each addressed to its place. */
+    /** Splits a slice into smaller ones, each paired with the address that routes it to its new partition. */
     record Split(int factor) implements PairFlatMapFunction<Slice, Long, Slice> {
         private static final long serialVersionUID = 1L;
 
@@ -93,6 +97,7 @@ final class Tasks {
 
         @Override
         public Iterator<long[]> call(Iterator<byte[][]> links, Iterator<Slice> slices) {
+            // Reading the links makes Spark compute and cache them.
             links.next();
             return List.of(slices.next().summary()).iterator();
         }

@@ -13,18 +13,21 @@ import java.util.UUID;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Per-process cache shared by the tasks of a search. Holds the model and its workers, which cost more to create than
- * many tasks cost to run, and the {@link SentKeys} of each slice.
+ * A cache, in each executor process, of what the tasks of one search can reuse. Creating the model and a
+ * {@link SliceWork} (a <em>worker</em>) costs more than running many tasks, so a task borrows an idle worker and
+ * releases it afterwards. The same goes for each slice's {@link SentKeys}.
+ *
+ * <p>Only the latest search is cached. Anything that is released for another one is dropped.
  */
 final class Workers {
-    private static @Nullable Workers latest;
+    private static @Nullable Workers current;
 
     private final Order order;
     private final Model model;
     private final Deque<SliceWork> idle = new ArrayDeque<>();
-    private final Map<Integer, SentKeys> sent = new HashMap<>();
+    private final Map<Integer, SentKeys> sentKeysBySlice = new HashMap<>();
 
-    /** Identifies a search, its model and its partitioning. */
+    /** What a task must know of its search: its id, how to build its model, and how its states are divided. */
     record Order(UUID search, ModelSource source, int partitions, int slices) implements Serializable {
         private static final long serialVersionUID = 1L;
 
@@ -38,18 +41,19 @@ final class Workers {
         this.model = order.source().model();
     }
 
-    private static synchronized Workers on(Order order) {
-        Workers workers = latest;
+    /** The cache for this order. It replaces the cache of any other. */
+    private static synchronized Workers forOrder(Order order) {
+        Workers workers = current;
         if (workers == null || !workers.order.equals(order)) {
             workers = new Workers(order);
-            latest = workers;
+            current = workers;
         }
         return workers;
     }
 
     /** Borrows a worker for exclusive use until {@code release}. */
     static SliceWork borrow(Order order) {
-        Workers workers = on(order);
+        Workers workers = forOrder(order);
         SliceWork work;
         synchronized (workers) {
             work = workers.idle.pollLast();
@@ -58,35 +62,36 @@ final class Workers {
     }
 
     /**
-     * Takes this process's cache of keys that the slice sent at lower levels, for exclusive use by one task attempt.
+     * Takes the slice's cache of sent keys for exclusive use by one task attempt. Returns an empty one if this process
+     * has none that is valid at this level.
      */
     static SentKeys takeSent(Order order, SliceWork work, int slice, int level) {
-        Workers workers = on(order);
-        SentKeys known;
+        Workers workers = forOrder(order);
+        SentKeys sentKeys;
         synchronized (workers) {
-            known = workers.sent.remove(slice);
+            sentKeys = workers.sentKeysBySlice.remove(slice);
         }
-        return known != null && known.fits(level) ? known : work.sent(slice);
+        return sentKeys != null && sentKeys.fits(level) ? sentKeys : work.sent(slice);
     }
 
-    static synchronized void release(Order order, SentKeys known) {
-        Workers workers = latest;
+    static synchronized void release(Order order, SentKeys sentKeys) {
+        Workers workers = current;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {
-                workers.sent.put(known.slice(), known);
+                workers.sentKeysBySlice.put(sentKeys.slice(), sentKeys);
             }
         }
     }
 
     /** Frees this process's cache for a finished search. */
     static synchronized void forget(Order order) {
-        if (latest != null && latest.order.search().equals(order.search())) {
-            latest = null;
+        if (current != null && current.order.search().equals(order.search())) {
+            current = null;
         }
     }
 
     static synchronized void release(Order order, SliceWork work) {
-        Workers workers = latest;
+        Workers workers = current;
         if (workers != null && workers.order.equals(order)) {
             synchronized (workers) {
                 workers.idle.addLast(work);

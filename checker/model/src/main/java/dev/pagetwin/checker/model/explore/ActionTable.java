@@ -14,28 +14,37 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** All operations of a preset, numbered as the search engine's actions. */
+/**
+ * Numbers all operations of a preset, each with each combination of its arguments. The search engine knows an operation
+ * only by this number, its <em>action</em>. The table also caches facts about each operation that the search needs in
+ * every state. All arrays are indexed by action, and operations of one kind are adjacent.
+ */
 final class ActionTable {
+    /** How to call each operation on the implementation. */
     private final Binding[] bindings;
+
     private final Op[] ops;
     private final int[] kinds;
+
+    /** For each action, the first action of the next kind. */
     private final int[] kindEnds;
+
     private final boolean[] onlyObserves;
     private final boolean[] finishes;
 
     ActionTable(Preset preset) {
-        List<Op> moves = new ArrayList<>();
-        List<Integer> numbers = new ArrayList<>();
+        List<Op> allOps = new ArrayList<>();
+        List<Integer> kindOfOp = new ArrayList<>();
         List<List<Op>> alphabet = preset.alphabet();
         for (int kind = 0; kind < alphabet.size(); kind++) {
             for (Op op : alphabet.get(kind)) {
-                moves.add(op);
-                numbers.add(kind);
+                allOps.add(op);
+                kindOfOp.add(kind);
             }
         }
-        ops = moves.toArray(Op[]::new);
-        bindings = moves.stream().map(Binding::of).toArray(Binding[]::new);
-        kinds = numbers.stream().mapToInt(Integer::intValue).toArray();
+        ops = allOps.toArray(Op[]::new);
+        bindings = allOps.stream().map(Binding::of).toArray(Binding[]::new);
+        kinds = kindOfOp.stream().mapToInt(Integer::intValue).toArray();
         onlyObserves = new boolean[bindings.length];
         finishes = new boolean[bindings.length];
         kindEnds = new int[bindings.length];
@@ -58,7 +67,10 @@ final class ActionTable {
         return bindings[action];
     }
 
-    /** {@link QuickChecks#rejectsAlike} for all operations. */
+    /**
+     * Whether the implementation rejects the same operations as the specification does in this state; see
+     * {@link QuickChecks#rejectsAlike}. Fills {@code reasons} with each action's rejection.
+     */
     boolean rejectsAlike(QuickChecks quick, Machine spec, int[] reasons) {
         return quick.rejectsAlike(ops, bindings, kindEnds, spec, reasons);
     }
@@ -82,6 +94,7 @@ final class ActionTable {
         return finishes[action];
     }
 
+    /** Whether {@link Teardown} uses the operation to free an idle machine's resources. */
     boolean tearsDown(int action) {
         return Teardown.uses(ops[action]);
     }

@@ -3,73 +3,82 @@ package dev.pagetwin.checker.model.explore;
 import java.util.Arrays;
 
 /**
- * An encoded state annotated with the offsets of its ids and split into sections, so that ids can be
- * renumbered without decoding.
+ * An encoded state that remembers where its ids are, so that {@link Canonicalizer} can renumber processes, frames and
+ * swap slots without decoding it.
+ *
+ * <p>{@link MachineEncoder} writes the state in <em>sections</em>, such as one for each process. This class records the
+ * bit offset at which each section starts, and the offset, kind and value of each id.
  */
 final class AnnotatedBits extends Bits {
-    private int[] places = new int[16];
-    private int[] kinds = new int[16];
+    // The recorded ids in parallel arrays, in the order in which they were written.
+    private int[] idOffsets = new int[16];
+    private int[] idKinds = new int[16];
     private int[] ids = new int[16];
-    private int notes;
+    private int idCount;
     private int idBits;
-    private int[] begins = new int[16];
-    private int[] firsts = new int[16];
-    private int parts;
+
+    /** The bit offset at which each section starts. */
+    private int[] sectionOffsets = new int[16];
+
+    /** For each section, the index of its first recorded id. */
+    private int[] sectionFirstIds = new int[16];
+
+    private int sectionCount;
 
     @Override
     void clear() {
         super.clear();
-        notes = 0;
-        parts = 0;
+        idCount = 0;
+        sectionCount = 0;
     }
 
     /** Appends an id of one of the {@link IdKinds}. All ids have the same width. */
     void putId(int kind, int id, int width) {
-        if (notes == places.length) {
-            places = Arrays.copyOf(places, 2 * notes);
-            kinds = Arrays.copyOf(kinds, 2 * notes);
-            ids = Arrays.copyOf(ids, 2 * notes);
+        if (idCount == idOffsets.length) {
+            idOffsets = Arrays.copyOf(idOffsets, 2 * idCount);
+            idKinds = Arrays.copyOf(idKinds, 2 * idCount);
+            ids = Arrays.copyOf(ids, 2 * idCount);
         }
-        places[notes] = length();
-        kinds[notes] = kind;
-        ids[notes++] = id;
+        idOffsets[idCount] = length();
+        idKinds[idCount] = kind;
+        ids[idCount++] = id;
         idBits = width;
         putChecked(id, width);
     }
 
     void beginSection() {
-        if (parts == begins.length) {
-            begins = Arrays.copyOf(begins, 2 * parts);
-            firsts = Arrays.copyOf(firsts, 2 * parts);
+        if (sectionCount == sectionOffsets.length) {
+            sectionOffsets = Arrays.copyOf(sectionOffsets, 2 * sectionCount);
+            sectionFirstIds = Arrays.copyOf(sectionFirstIds, 2 * sectionCount);
         }
-        begins[parts] = length();
-        firsts[parts++] = notes;
+        sectionOffsets[sectionCount] = length();
+        sectionFirstIds[sectionCount++] = idCount;
     }
 
     /** The index of a section's first recorded id; past the last section, the total number of ids. */
-    int first(int part) {
-        return part == parts ? notes : firsts[part];
+    int first(int section) {
+        return section == sectionCount ? idCount : sectionFirstIds[section];
     }
 
-    int kind(int note) {
-        return kinds[note];
+    int kind(int index) {
+        return idKinds[index];
     }
 
-    int id(int note) {
-        return ids[note];
+    int id(int index) {
+        return ids[index];
     }
 
-    /** Appends a section to {@code out}, renumbering its ids with {@code names[kind][id]}. */
-    void copy(int part, int[][] names, Bits out) {
-        int from = begins[part];
-        for (int i = first(part); i < first(part + 1); i++) {
-            int name = names[kinds[i]][ids[i]];
-            if (name != ids[i]) {
-                out.put(this, from, places[i]);
-                out.put(name, idBits);
-                from = places[i] + idBits;
+    /** Appends a section to {@code out}, renumbering its ids with {@code newIds[kind][id]}. */
+    void copy(int section, int[][] newIds, Bits out) {
+        int from = sectionOffsets[section];
+        for (int i = first(section); i < first(section + 1); i++) {
+            int newId = newIds[idKinds[i]][ids[i]];
+            if (newId != ids[i]) {
+                out.put(this, from, idOffsets[i]);
+                out.put(newId, idBits);
+                from = idOffsets[i] + idBits;
             }
         }
-        out.put(this, from, part + 1 == parts ? length() : begins[part + 1]);
+        out.put(this, from, section + 1 == sectionCount ? length() : sectionOffsets[section + 1]);
     }
 }

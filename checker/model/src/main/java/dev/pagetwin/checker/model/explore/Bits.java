@@ -2,18 +2,31 @@ package dev.pagetwin.checker.model.explore;
 
 import java.util.Arrays;
 
-/** A string of bits, written at its end or read from its start. */
+/**
+ * A growable string of bits, which holds an encoded state. Values are appended at its end, or read in turn from its
+ * start. Bit i of the string is bit {@code i % 64} of word {@code i / 64}.
+ */
 class Bits {
     /** The bits of a word. */
     static final int WORD = 64;
 
+    /** A shift by this turns a bit offset into a word index. */
+    private static final int WORD_SHIFT = 6;
+    
+    /** Masks the part of a bit offset that lies within its word. */
+    private static final int BIT_IN_WORD = WORD - 1;
+    
+    // Odd multipliers with well-mixed bits, for the hash.
+    private static final long LENGTH_MULTIPLIER = 0xD1B54A32D192ED03L;
+    private static final long WORD_MULTIPLIER = 0x9E3779B97F4A7C15L;
+    
     private long[] words = new long[8];
 
     /** A copy of the last, incomplete word. */
     private long tail;
 
     private int length;
-    private int at;
+    private int readPosition;
 
     /** The number of bits needed for the range [0, values). */
     static int width(int values) {
@@ -24,42 +37,43 @@ class Bits {
     void clear() {
         tail = 0;
         length = 0;
-        at = 0;
+        readPosition = 0;
     }
 
-    /** Appends the lowest n bits, at most 64; the others must be 0. */
-    final void put(long value, int n) {
+    /** Appends a value of {@code width} bits, at most 64. Its higher bits must be 0. */
+    final void put(long value, int width) {
         int start = length;
+        // Java takes a shift distance modulo 64, so this shifts by the offset within the word.
         tail |= value << start;
-        words[start >> 6] = tail;
-        length = start + n;
-        if ((start & 63) + n >= WORD) {
-            beginWord(value, start & 63);
+        words[start >> WORD_SHIFT] = tail;
+        length = start + width;
+        if ((start & BIT_IN_WORD) + width >= WORD) {
+            beginWord(value, start & BIT_IN_WORD);
         }
     }
 
     /** Starts the next word with the part of the value that did not fit after {@code used} bits. */
     private void beginWord(long value, int used) {
-        if (length >> 6 == words.length) {
+        if (length >> WORD_SHIFT == words.length) {
             words = Arrays.copyOf(words, 2 * words.length);
         }
-        tail = used == 0 ? 0 : value >>> WORD - used;
-        words[length >> 6] = tail;
+        tail = used == 0 ? 0 : value >>> (WORD - used);
+        words[length >> WORD_SHIFT] = tail;
     }
 
-    /** Appends a number of n bits. One that is too large would make two states look equal. */
-    final void putChecked(int value, int n) {
-        if (value >>> n != 0) {
+    /** Appends a value of {@code width} bits, and fails if it does not fit: two states could then look equal. */
+    final void putChecked(int value, int width) {
+        if (value >>> width != 0) {
             throw new IllegalStateException("a value exceeds its encoding");
         }
-        put(value, n);
+        put(value, width);
     }
 
     /** Appends a part of another string. */
     final void put(Bits other, int from, int to) {
         for (int i = from; i < to; i += WORD) {
-            int n = Math.min(WORD, to - i);
-            put(other.bits(i, n), n);
+            int width = Math.min(WORD, to - i);
+            put(other.bitsAt(i, width), width);
         }
     }
 
@@ -69,28 +83,29 @@ class Bits {
             words = new long[count];
         }
         System.arraycopy(from, start, words, 0, count);
-        length = 64 * count;
-        at = 0;
+        length = WORD * count;
+        readPosition = 0;
     }
 
-    /** The next n bits, at most 32. */
-    int get(int n) {
-        int value = (int) bits(at, n);
-        at += n;
+    /** Reads the next {@code width} bits, at most 32. */
+    int get(int width) {
+        int value = (int) bitsAt(readPosition, width);
+        readPosition += width;
         return value;
     }
 
-    private long bits(int from, int n) {
-        if (n == 0) {
+    private long bitsAt(int from, int width) {
+        if (width == 0) {
             return 0;
         }
-        int word = from >> 6;
-        int shift = from & 63;
+        int word = from >> WORD_SHIFT;
+        int shift = from & BIT_IN_WORD;
         long value = words[word] >>> shift;
-        if (shift + n > WORD && word + 1 < words.length) {
-            value |= words[word + 1] << WORD - shift;
+        if (shift + width > WORD && word + 1 < words.length) {
+            value |= words[word + 1] << (WORD - shift);
         }
-        return value & -1L >>> WORD - n;
+        long mask = -1L >>> (WORD - width);
+        return value & mask;
     }
 
     /** The length in bits. */
@@ -100,12 +115,12 @@ class Bits {
 
     /** How many words were read from, the last perhaps in part. */
     int wordsRead() {
-        return at + 63 >> 6;
+        return (readPosition + WORD - 1) >> WORD_SHIFT;
     }
 
     /** The length in words. Padding bits are 0. */
     int words() {
-        return length + 63 >> 6;
+        return (length + WORD - 1) >> WORD_SHIFT;
     }
 
     /** The backing array. The first {@link #words()} elements are valid. */
@@ -116,18 +131,18 @@ class Bits {
     /** Whether this string sorts before the other, comparing words lexicographically. */
     boolean before(Bits other) {
         int common = Math.min(words(), other.words());
-        int differ = Arrays.mismatch(words, 0, common, other.words, 0, common);
-        return differ < 0 ? words() < other.words() : words[differ] < other.words[differ];
+        int firstDifference = Arrays.mismatch(words, 0, common, other.words, 0, common);
+        return firstDifference < 0 ? words() < other.words() : words[firstDifference] < other.words[firstDifference];
     }
 
     /** A hash of the whole string. */
     long hash() {
         // Mix the length first: unmixed, it could cancel the single small word of a short string.
-        long h = length * 0xD1B54A32D192ED03L;
+        long hash = length * LENGTH_MULTIPLIER;
         for (int i = 0; i < words(); i++) {
-            h = (h ^ words[i]) * 0x9E3779B97F4A7C15L;
-            h ^= h >>> 29;
+            hash = (hash ^ words[i]) * WORD_MULTIPLIER;
+            hash ^= hash >>> 29;
         }
-        return h;
+        return hash;
     }
 }

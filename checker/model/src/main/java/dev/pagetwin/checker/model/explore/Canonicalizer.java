@@ -8,97 +8,127 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Symmetry reduction: computes one canonical encoding for all states that differ only in the numbering of address
- * spaces, page frames and swap slots. The result encodes a renumbered state, so inequivalent states never share it.
+ * Symmetry reduction. Two states that differ only in how their address spaces, page frames and swap slots are numbered
+ * behave alike, so the search needs to visit only one of them. This class renumbers a state in a canonical way, so that
+ * such states get the same encoding. The result still encodes a whole state, so states that really differ never share
+ * it.
  *
- * <p>Address spaces are sorted by their contents, ignoring ids; on a tie, all orders are tried and the smallest
- * encoding wins. Frames and slots are numbered by first reference from PTEs, in-progress calls and the page cache. Next
- * come those linked to them through the swap cache or a migration, then unreferenced ones sorted by contents. A tie
- * there means equal contents and an equal encoding. Addresses and file offsets are not renumbered, because ranges are
- * walked in order.
+ * <ol>
+ *   <li>Address spaces are sorted by a hash of their contents, with all ids taken as 0. On a tie, all orders are tried,
+ *       and the smallest encoding wins.
+ *   <li>Frames and slots are numbered in the order in which PTEs, calls in progress and the page cache first refer to
+ *       them.
+ *   <li>Next come the frames and slots that are linked to those through the swap cache or a migration.
+ *   <li>The rest are numbered by a hash of their contents. On a tie their contents are equal, so either order gives the
+ *       same encoding.
+ * </ol>
  *
- * <p>With large folios, several swap devices or dynamic tag storage, all {@link FolioPermutations} are tried instead.
+ * <p>With large folios, several swap devices or dynamic tag storage, a frame or slot cannot take just any number. Steps
+ * 2 to 4 are then replaced by trying all {@link FolioPermutations}. Addresses and file offsets are never renumbered,
+ * because ranges are walked in order.
+ *
+ * <p>The state is not decoded: {@link AnnotatedBits} copies its sections, and replaces the ids in them.
  */
 final class Canonicalizer {
     private static final int NONE = -1;
 
+    /** The width of a tag or a data value in the encoding. */
+    private static final int VALUE_BITS = 4;
+    
+    private static final int DIRTY_LINES_BITS = 2;
+    
     private final Bounds bounds;
 
-    private final int[][] orders;
-    private final boolean inGroups;
+    /** All orders of the address spaces. */
+    private final int[][] mmOrders;
+
+    /** Whether frames and slots take their numbers from {@link #frameOrders} and {@link #slotOrders}. */
+    private final boolean triesAllPermutations;
+
     private final List<int[]> frameOrders;
     private final List<int[]> slotOrders;
 
-    /** The map from old to new numbers for each kind of id, and its inverse. */
-    private final int[][] names;
+    /** The current numbering: {@code newIds[kind][oldId]}, for each of the {@link IdKinds}. */
+    private final int[][] newIds;
 
-    private final int[][] named;
-    private final int[] next = new int[IdKinds.SLOT + 1];
+    /** The inverse of {@link #newIds}: {@code oldIds[kind][newId]}. */
+    private final int[][] oldIds;
+
+    /** For each kind of id, the lowest new number that is not yet assigned. */
+    private final int[] nextNewId = new int[IdKinds.SLOT + 1];
 
     /** Maps every id to 0, for comparisons that ignore ids. */
     private final int[][] zeroIds;
 
-    /**
-     * Section indices in the encoding: one section per address space, frame and swap slot, then one for the file and
-     * the devices.
-     */
-    private final int file;
+    // The encoding has a section for each address space, then each frame, then each slot, and one for the file.
+    private final int fileSection;
 
-    private final int folios;
+    private final int firstFrameSection;
 
-    private final int slots;
+    private final int firstSlotSection;
 
-    private final long[] signatures;
+    private final long[] mmHashes;
+
+    /** For each frame, its slot in the swap cache, or {@link #NONE}. */
     private final int[] slotOf;
-    private final int[] pairOf;
-    private final long[] contents;
+
+    /** For each frame, the frame that it migrates to or from, or {@link #NONE}. */
+    private final int[] migrationPartnerOf;
+
+    private final long[] contentHashes;
     private final Bits scratch = new Bits();
     private final AnnotatedBits state;
     private @Nullable HiddenState hiddenState;
-    private BitSet kept = new BitSet();
+
+    /** The {@link IdKinds} whose original numbers are appended to the encoding; see {@link #codeKeeping}. */
+    private BitSet keptKinds = new BitSet();
+
+    /** The smallest encoding so far. */
     private Bits best = new Bits();
-    private Bits trial = new Bits();
+
+    private Bits candidate = new Bits();
 
     /** @param state the buffer that {@link MachineEncoder} writes to */
-    Canonicalizer(Bounds b, AnnotatedBits state) {
-        this.bounds = b;
+    Canonicalizer(Bounds bounds, AnnotatedBits state) {
+        this.bounds = bounds;
         this.state = state;
-        this.orders = Permutations.all(b.mms()).toArray(int[][]::new);
-        this.inGroups = b.order() > 0 || b.devices() > 1 || !b.regions().isEmpty();
-        this.frameOrders = inGroups ? FolioPermutations.frames(b) : List.of();
-        this.slotOrders = inGroups ? FolioPermutations.slots(b) : List.of();
-        this.names = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
-        this.named = new int[][] {{}, new int[b.pages()], new int[b.slots()]};
-        this.zeroIds = new int[][] {new int[b.mms()], new int[b.pages()], new int[b.slots()]};
-        this.folios = b.mms();
-        this.slots = folios + b.pages();
-        this.file = slots + b.slots();
-        this.signatures = new long[b.mms()];
-        this.slotOf = new int[b.pages()];
-        this.pairOf = new int[b.pages()];
-        this.contents = new long[Math.max(b.pages(), b.slots())];
+        this.mmOrders = Permutations.all(bounds.mms()).toArray(int[][]::new);
+        this.triesAllPermutations = bounds.order() > 0 || bounds.devices() > 1 || !bounds.regions().isEmpty();
+        this.frameOrders = triesAllPermutations ? FolioPermutations.frames(bounds) : List.of();
+        this.slotOrders = triesAllPermutations ? FolioPermutations.slots(bounds) : List.of();
+        // The rows are indexed by IdKinds. The row for address spaces is set for each order that is tried.
+        this.newIds = new int[][] {{}, new int[bounds.pages()], new int[bounds.slots()]};
+        this.oldIds = new int[][] {{}, new int[bounds.pages()], new int[bounds.slots()]};
+        this.zeroIds = new int[][] {new int[bounds.mms()], new int[bounds.pages()], new int[bounds.slots()]};
+        this.firstFrameSection = bounds.mms();
+        this.firstSlotSection = firstFrameSection + bounds.pages();
+        this.fileSection = firstSlotSection + bounds.slots();
+        this.mmHashes = new long[bounds.mms()];
+        this.slotOf = new int[bounds.pages()];
+        this.migrationPartnerOf = new int[bounds.pages()];
+        this.contentHashes = new long[Math.max(bounds.pages(), bounds.slots())];
     }
 
     /**
      * The canonical encoding of the state that was encoded last, valid until the next call.
      *
-     * @param beyond implementation state that the specification lacks, or null for the specification alone
+     * @param hidden implementation state that the specification lacks, or null for the specification alone
      */
-    Bits code(@Nullable HiddenState beyond) {
+    Bits code(@Nullable HiddenState hidden) {
 
-        hiddenState = beyond;
-        lead();
-        signature();
+        hiddenState = hidden;
+        findSlotsAndPartners();
+        hashAddressSpaces();
         best.clear();
-        for (int[] order : orders) {
+        for (int[] order : mmOrders) {
             if (isAscending(order)) {
-                named[IdKinds.MM] = order;
-                names[IdKinds.MM] = Permutations.inverse(order);
-                if (inGroups) {
-                    groups();
+                oldIds[IdKinds.MM] = order;
+                newIds[IdKinds.MM] = Permutations.inverse(order);
+                if (triesAllPermutations) {
+                    tryEachPermutation();
                 } else {
-                    name(order);
-                    put();
+                    numberFramesAndSlots(order);
+                    tryNumbering();
                 }
             }
         }
@@ -106,164 +136,170 @@ final class Canonicalizer {
     }
 
     /**
-     * Like {@link #code}, but states share a code only if their ids of some kinds need no renumbering.
+     * Like {@link #code}, for a design that stores some kinds of id in its own state, where they cannot be renumbered.
+     * The original numbers of those kinds become part of the result, so that states that differ in them stay apart.
      *
-     * @param kinds the {@link IdKinds} that keep their numbers
+     * @param kinds the {@link IdKinds} that the design stores
      */
-    Bits codeKeeping(BitSet kinds, HiddenState beyond) {
-        kept = kinds;
-        return code(beyond);
+    Bits codeKeeping(BitSet kinds, HiddenState hidden) {
+        keptKinds = kinds;
+        return code(hidden);
     }
 
     /** Finds each folio's swap slot and migration partner. */
-    private void lead() {
+    private void findSlotsAndPartners() {
         Arrays.fill(slotOf, NONE);
-        Arrays.fill(pairOf, NONE);
-        for (int f = 0; f < slotOf.length; f++) {
-            for (int i = state.first(folios + f); i < state.first(folios + f + 1); i++) {
+        Arrays.fill(migrationPartnerOf, NONE);
+        for (int pfn = 0; pfn < slotOf.length; pfn++) {
+            for (int i = state.first(firstFrameSection + pfn); i < state.first(firstFrameSection + pfn + 1); i++) {
                 if (state.kind(i) == IdKinds.SLOT) {
-                    slotOf[f] = state.id(i);
+                    slotOf[pfn] = state.id(i);
                 } else if (state.kind(i) == IdKinds.PAGE) {
-                    pairOf[f] = state.id(i);
-                    pairOf[state.id(i)] = f;
+                    migrationPartnerOf[pfn] = state.id(i);
+                    migrationPartnerOf[state.id(i)] = pfn;
                 }
             }
         }
     }
 
-    private void signature() {
-        for (int mm = 0; mm < signatures.length; mm++) {
+    private void hashAddressSpaces() {
+        for (int mm = 0; mm < mmHashes.length; mm++) {
             scratch.clear();
             state.copy(mm, zeroIds, scratch);
-            signatures[mm] = scratch.hash();
+            mmHashes[mm] = scratch.hash();
         }
     }
 
     /** Whether this order sorts the address spaces by content hash. */
     private boolean isAscending(int[] order) {
         for (int i = 1; i < order.length; i++) {
-            if (signatures[order[i]] < signatures[order[i - 1]]) {
+            if (mmHashes[order[i]] < mmHashes[order[i - 1]]) {
                 return false;
             }
         }
         return true;
     }
 
-    private void groups() {
+    private void tryEachPermutation() {
         for (int[] frames : frameOrders) {
-            named[IdKinds.PAGE] = frames;
-            names[IdKinds.PAGE] = Permutations.inverse(frames);
-            for (int[] places : slotOrders) {
-                named[IdKinds.SLOT] = places;
-                names[IdKinds.SLOT] = Permutations.inverse(places);
-                put();
+            oldIds[IdKinds.PAGE] = frames;
+            newIds[IdKinds.PAGE] = Permutations.inverse(frames);
+            for (int[] slotOrder : slotOrders) {
+                oldIds[IdKinds.SLOT] = slotOrder;
+                newIds[IdKinds.SLOT] = Permutations.inverse(slotOrder);
+                tryNumbering();
             }
         }
     }
 
     // ---- encoding under the current numbering
 
-    private void put() {
-        trial.clear();
-        put(IdKinds.MM, 0);
-        put(IdKinds.PAGE, folios);
-        put(IdKinds.SLOT, slots);
-        state.copy(file, names, trial);
+    /** Encodes the state under the current numbering, and keeps the result if it is the smallest so far. */
+    private void tryNumbering() {
+        candidate.clear();
+        putSections(IdKinds.MM, 0);
+        putSections(IdKinds.PAGE, firstFrameSection);
+        putSections(IdKinds.SLOT, firstSlotSection);
+        state.copy(fileSection, newIds, candidate);
         if (hiddenState != null) {
-            put(hiddenState);
+            putHiddenState(hiddenState);
         }
-        for (int kind = kept.nextSetBit(0); kind >= 0; kind = kept.nextSetBit(kind + 1)) {
-            for (int id : named[kind]) {
-                trial.put(id, Short.SIZE);
+        for (int kind = keptKinds.nextSetBit(0); kind >= 0; kind = keptKinds.nextSetBit(kind + 1)) {
+            for (int id : oldIds[kind]) {
+                candidate.put(id, Short.SIZE);
             }
         }
-        if (best.words() == 0 || trial.before(best)) {
-            Bits done = trial;
-            trial = best;
-            best = done;
+        if (best.words() == 0 || candidate.before(best)) {
+            Bits smaller = candidate;
+            candidate = best;
+            best = smaller;
         }
     }
 
     /** Appends the sections of one kind in their new order. */
-    private void put(int kind, int first) {
-        for (int id : named[kind]) {
-            state.copy(first + id, names, trial);
+    private void putSections(int kind, int first) {
+        for (int id : oldIds[kind]) {
+            state.copy(first + id, newIds, candidate);
         }
     }
 
-    private void put(HiddenState beyond) {
-        for (int frame : named[IdKinds.PAGE]) {
-            putTags(beyond, frame, trial);
+    /** Appends what only the implementation has, such as the tags in free frames, in the new order. */
+    private void putHiddenState(HiddenState hidden) {
+        for (int frame : oldIds[IdKinds.PAGE]) {
+            putTags(hidden, frame, candidate);
         }
-        for (int slot : named[IdKinds.SLOT]) {
-            putSlot(beyond, slot, trial);
+        for (int slot : oldIds[IdKinds.SLOT]) {
+            putSlot(hidden, slot, candidate);
         }
     }
 
-    private void putTags(HiddenState beyond, int frame, Bits out) {
+    private void putTags(HiddenState hidden, int frame, Bits out) {
         for (int granule = 0; granule < bounds.granules(); granule++) {
-            out.put(beyond.tag(frame, granule), 4);
+            out.put(hidden.tag(frame, granule), VALUE_BITS);
         }
-        out.put(beyond.dirtyLines(frame), 2);
+        out.put(hidden.dirtyLines(frame), DIRTY_LINES_BITS);
     }
 
-    private void putSlot(HiddenState beyond, int slot, Bits out) {
-        out.put(beyond.data(slot), 4);
-        out.put(beyond.kept(slot) ? 1 : 0, 1);
-        for (int granule = 0; beyond.kept(slot) && granule < bounds.granules(); granule++) {
-            out.put(beyond.savedTag(slot, granule), 4);
+    private void putSlot(HiddenState hidden, int slot, Bits out) {
+        out.put(hidden.data(slot), VALUE_BITS);
+        out.put(hidden.kept(slot) ? 1 : 0, 1);
+        for (int granule = 0; hidden.kept(slot) && granule < bounds.granules(); granule++) {
+            out.put(hidden.savedTag(slot, granule), VALUE_BITS);
         }
     }
 
     // ---- numbering
 
-    private void name(int[] order) {
+    /** Gives every frame and slot its new number, for this order of the address spaces. */
+    private void numberFramesAndSlots(int[] order) {
         for (int kind = IdKinds.PAGE; kind <= IdKinds.SLOT; kind++) {
-            Arrays.fill(names[kind], NONE);
-            next[kind] = 0;
+            Arrays.fill(newIds[kind], NONE);
+            nextNewId[kind] = 0;
         }
         for (int mm : order) {
             numberIdsIn(mm);
         }
-        numberIdsIn(file);
-        follow();
-        while (next[IdKinds.PAGE] < names[IdKinds.PAGE].length) {
-            name(IdKinds.PAGE, least(IdKinds.PAGE));
-            follow();
+        numberIdsIn(fileSection);
+        numberLinkedIds();
+        while (nextNewId[IdKinds.PAGE] < newIds[IdKinds.PAGE].length) {
+            assignNumber(IdKinds.PAGE, smallestUnnumbered(IdKinds.PAGE));
+            numberLinkedIds();
         }
-        while (next[IdKinds.SLOT] < names[IdKinds.SLOT].length) {
-            name(IdKinds.SLOT, least(IdKinds.SLOT));
+        while (nextNewId[IdKinds.SLOT] < newIds[IdKinds.SLOT].length) {
+            assignNumber(IdKinds.SLOT, smallestUnnumbered(IdKinds.SLOT));
         }
     }
 
-    private void numberIdsIn(int part) {
-        for (int i = state.first(part); i < state.first(part + 1); i++) {
+    /** Numbers the frames and slots that a section refers to, in their order there. */
+    private void numberIdsIn(int section) {
+        for (int i = state.first(section); i < state.first(section + 1); i++) {
             if (state.kind(i) != IdKinds.MM) {
-                name(state.kind(i), state.id(i));
+                assignNumber(state.kind(i), state.id(i));
             }
         }
     }
 
-    private void name(int kind, int id) {
-        if (names[kind][id] == NONE) {
-            int name = next[kind]++;
-            names[kind][id] = name;
-            named[kind][name] = id;
+    /** Gives an id the next new number of its kind, unless it has one. */
+    private void assignNumber(int kind, int id) {
+        if (newIds[kind][id] == NONE) {
+            int newId = nextNewId[kind]++;
+            newIds[kind][id] = newId;
+            oldIds[kind][newId] = id;
         }
     }
 
     /** Numbers the frames and slots reachable from those already numbered. */
-    private void follow() {
+    private void numberLinkedIds() {
         int frame = 0;
         int slot = 0;
-        while (frame < next[IdKinds.PAGE] || slot < next[IdKinds.SLOT]) {
-            if (frame < next[IdKinds.PAGE]) {
-                numberNeighboursOf(named[IdKinds.PAGE][frame++]);
+        while (frame < nextNewId[IdKinds.PAGE] || slot < nextNewId[IdKinds.SLOT]) {
+            if (frame < nextNewId[IdKinds.PAGE]) {
+                numberNeighboursOf(oldIds[IdKinds.PAGE][frame++]);
             } else {
-                int oldSlot = named[IdKinds.SLOT][slot++];
-                for (int f = 0; f < slotOf.length; f++) {
-                    if (slotOf[f] == oldSlot) {
-                        name(IdKinds.PAGE, f);
+                int oldSlot = oldIds[IdKinds.SLOT][slot++];
+                for (int pfn = 0; pfn < slotOf.length; pfn++) {
+                    if (slotOf[pfn] == oldSlot) {
+                        assignNumber(IdKinds.PAGE, pfn);
                     }
                 }
             }
@@ -272,56 +308,59 @@ final class Canonicalizer {
 
     private void numberNeighboursOf(int frame) {
         if (slotOf[frame] != NONE) {
-            name(IdKinds.SLOT, slotOf[frame]);
+            assignNumber(IdKinds.SLOT, slotOf[frame]);
         }
-        if (pairOf[frame] != NONE) {
-            name(IdKinds.PAGE, pairOf[frame]);
+        if (migrationPartnerOf[frame] != NONE) {
+            assignNumber(IdKinds.PAGE, migrationPartnerOf[frame]);
         }
     }
 
     /** The unnumbered id with the smallest content hash. */
-    private int least(int kind) {
-        int[] given = names[kind];
-        boolean alone = next[kind] == given.length - 1;
-        int min = NONE;
-        for (int i = 0; i < given.length; i++) {
-            if (given[i] == NONE) {
-                if (alone) {
-                    contents[i] = 0;
+    private int smallestUnnumbered(int kind) {
+        int[] assigned = newIds[kind];
+        boolean isLastUnnumbered = nextNewId[kind] == assigned.length - 1;
+        int smallest = NONE;
+        for (int i = 0; i < assigned.length; i++) {
+            if (assigned[i] == NONE) {
+                // There is no choice, so save the hashing.
+                if (isLastUnnumbered) {
+                    contentHashes[i] = 0;
                 } else if (kind == IdKinds.PAGE) {
-                    contents[i] = frame(i);
+                    contentHashes[i] = hashOfFrameAndPartner(i);
                 } else {
-                    contents[i] = slot(i);
+                    contentHashes[i] = hashOfSlot(i);
                 }
-                if (min == NONE || contents[i] < contents[min]) {
-                    min = i;
+                if (smallest == NONE || contentHashes[i] < contentHashes[smallest]) {
+                    smallest = i;
                 }
             }
         }
-        return min;
+        return smallest;
     }
 
-    private long frame(int index) {
-        long hash = alone(index);
-        return pairOf[index] == NONE ? hash : 31 * hash + alone(pairOf[index]);
+    /** Hashes a frame together with its migration partner. All these hashes ignore ids. */
+    private long hashOfFrameAndPartner(int id) {
+        long hash = hashOfFrame(id);
+        return migrationPartnerOf[id] == NONE ? hash : 31 * hash + hashOfFrame(migrationPartnerOf[id]);
     }
 
-    private long alone(int index) {
+    /** Hashes the contents of a frame together with those of its swap slot. */
+    private long hashOfFrame(int id) {
         scratch.clear();
-        state.copy(folios + index, zeroIds, scratch);
+        state.copy(firstFrameSection + id, zeroIds, scratch);
 
         if (hiddenState != null) {
-            putTags(hiddenState, index, scratch);
+            putTags(hiddenState, id, scratch);
         }
         long hash = scratch.hash();
-        return slotOf[index] == NONE ? hash : 31 * hash + slot(slotOf[index]);
+        return slotOf[id] == NONE ? hash : 31 * hash + hashOfSlot(slotOf[id]);
     }
 
-    private long slot(int index) {
+    private long hashOfSlot(int id) {
         scratch.clear();
-        state.copy(slots + index, zeroIds, scratch);
+        state.copy(firstSlotSection + id, zeroIds, scratch);
         if (hiddenState != null) {
-            putSlot(hiddenState, index, scratch);
+            putSlot(hiddenState, id, scratch);
         }
         return scratch.hash();
     }

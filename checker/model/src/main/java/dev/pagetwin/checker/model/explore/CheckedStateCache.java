@@ -3,44 +3,60 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 
 /**
- * A cache of states already compared with the specification, with their canonical keys. Most steps reach a cached state
- * and skip both comparison and canonicalisation. Lookup uses a 128-bit hash of the full state, including the
- * implementation's. The engine's visited set cannot replace this: its keys determine the implementation's state only
- * after a comparison.
+ * A cache of the states that have already been compared with the specification, each with its canonical key. Most steps
+ * reach a cached state, and so skip both the comparison and the symmetry reduction. The engine's set of visited keys
+ * cannot do this: a key determines the implementation's state only after that has been compared.
  *
- * <p>All workers share one table without locking. An entry's first word is XORed with its key, so a torn entry matches
- * nothing. Writes during a resize may be lost, which only costs another comparison.
+ * <p>An entry has four words: the 128-bit {@link Fingerprint} of the full state, including the implementation's, and
+ * the 128-bit key. The table is two-way set-associative: a state may be in either of two adjacent entries.
+ *
+ * <p>All workers share one table without locking, each through its own instance of this class. An entry's first word is
+ * XORed with its key, so an entry that two threads wrote at once matches no state. Writes during a resize may be lost,
+ * which only costs another comparison.
  */
 final class CheckedStateCache {
-    private static final int MIN = 1 << 14;
+    private static final int INITIAL_ENTRIES = 1 << 14;
 
     /** Words per cache entry. */
-    private static final int WORDS = 4;
+    private static final int ENTRY_WORDS = 4;
 
+    // The words of an entry.
+    private static final int STATE_HI = 0;
+    private static final int STATE_LO = 1;
+    private static final int KEY_HI = 2;
+    private static final int KEY_LO = 3;
+    
+    /** A worker doubles the table once it has added more states than the capacity divided by this. */
+    private static final int GROWTH_DIVISOR = 4;
+    
     private final Table shared;
     private long[] entries;
-    private int at;
-    private int added;
+
+    /** The offset of the preferred entry for the state that was looked up last. */
+    private int lastOffset;
+
+    private int addedSinceGrowth;
+    // The two halves of the key that was found or added last.
     private long hi;
     private long lo;
 
     /** The shared table and its maximum capacity. */
     private static final class Table {
-        private final int most;
+        private final int maxEntries;
         private volatile long[] entries;
 
         private Table(int max) {
-            this.most = max;
-            this.entries = new long[WORDS * Math.min(MIN, max)];
+            this.maxEntries = max;
+            this.entries = new long[ENTRY_WORDS * Math.min(INITIAL_ENTRIES, max)];
         }
 
         private synchronized void grow(long[] from) {
-            if (from != entries || from.length / WORDS == most) {
+            if (from != entries || from.length / ENTRY_WORDS == maxEntries) {
                 return;
             }
             long[] grown = new long[2 * from.length];
-            for (int i = 0; i < from.length; i += WORDS) {
-                System.arraycopy(from, i, grown, freed(grown, place(grown, from[i + 1])), WORDS);
+            for (int i = 0; i < from.length; i += ENTRY_WORDS) {
+                System.arraycopy(from, i, grown, evict(grown, offsetOf(grown, from[i + STATE_LO])), ENTRY_WORDS);
             }
             entries = grown;
         }
@@ -61,33 +77,40 @@ final class CheckedStateCache {
         return new CheckedStateCache(shared);
     }
 
-    /** The first of an entry's two adjacent candidate slots. */
-    private static int place(long[] entries, long word) {
-        return WORDS * ((int) word & entries.length / WORDS - 1);
+    /** The offset of the preferred entry for a state whose fingerprint has this lower half. */
+    private static int offsetOf(long[] entries, long word) {
+        int capacity = entries.length / ENTRY_WORDS;
+        return ENTRY_WORDS * ((int) word & (capacity - 1));
     }
 
-    /** Frees a slot by moving its entry to the adjacent one, evicting the older entry. Returns {@code at}. */
-    private static int freed(long[] entries, int at) {
-        if (entries[at + 1] != 0) {
-            System.arraycopy(entries, at, entries, at ^ WORDS, WORDS);
+    /** Makes room at an offset: its entry moves to the neighbour, whose older entry is lost. Returns the offset. */
+    private static int evict(long[] entries, int offset) {
+        if (entries[offset + STATE_LO] != 0) {
+            System.arraycopy(entries, offset, entries, neighbourOf(offset), ENTRY_WORDS);
         }
-        return at;
+        return offset;
+    }
+    
+    /** The offset of the other entry of the same pair. */
+    private static int neighbourOf(int offset) {
+        return offset ^ ENTRY_WORDS;
     }
 
     /** Looks a state up; if it is there, {@link #hi} and {@link #lo} are its key. */
     boolean has(Fingerprint state) {
         entries = shared.entries;
-        at = place(entries, state.lo());
-        return isAt(at, state) || isAt(at ^ WORDS, state);
+        lastOffset = offsetOf(entries, state.lo());
+        return matches(lastOffset, state) || matches(neighbourOf(lastOffset), state);
     }
 
-    private boolean isAt(int place, Fingerprint state) {
-        hi = entries[place + 2];
-        lo = entries[place + 3];
-        return (entries[place] ^ mixed()) == state.hi() && entries[place + 1] == state.lo();
+    /** Whether the entry at an offset is for this state. Loads the entry's key into {@link #hi} and {@link #lo}. */
+    private boolean matches(int offset, Fingerprint state) {
+        hi = entries[offset + KEY_HI];
+        lo = entries[offset + KEY_LO];
+        return (entries[offset + STATE_HI] ^ keyChecksum()) == state.hi() && entries[offset + STATE_LO] == state.lo();
     }
 
-    private long mixed() {
+    private long keyChecksum() {
         return hi ^ Long.rotateLeft(lo, 32);
     }
 
@@ -103,14 +126,14 @@ final class CheckedStateCache {
     void add(Fingerprint state, long keyHi, long keyLo) {
         hi = keyHi;
         lo = keyLo;
-        freed(entries, at);
-        entries[at] = state.hi() ^ mixed();
-        entries[at + 1] = state.lo();
-        entries[at + 2] = hi;
-        entries[at + 3] = lo;
-        if (++added > entries.length / WORDS / 4) {
+        evict(entries, lastOffset);
+        entries[lastOffset + STATE_HI] = state.hi() ^ keyChecksum();
+        entries[lastOffset + STATE_LO] = state.lo();
+        entries[lastOffset + KEY_HI] = hi;
+        entries[lastOffset + KEY_LO] = lo;
+        if (++addedSinceGrowth > entries.length / ENTRY_WORDS / GROWTH_DIVISOR) {
             shared.grow(entries);
-            added = 0;
+            addedSinceGrowth = 0;
         }
     }
 }

@@ -32,10 +32,15 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ties {@link ContpteBlocks} to the implementation, since the full specification has no {@code PTE_CONT}. The PTE
- * writes and flushes of each transition must be steps of the core, once for the dirty bit and once for the young bit.
- * If the preset has races, each transition is taken again with a store of another CPU before each read and each write
- * of a PTE in the blocks that it writes. With aging, a load races in the same way.
+ * Checks that the implementation refines {@link ContpteBlocks}, the core (small specification) of contiguous PTEs. This
+ * check is called a tie. It runs the implementation, since the full specification has no {@code PTE_CONT}.
+ *
+ * <p>The search takes every operation in every state. A {@link ContpteExplainer} must be able to read the PTE writes
+ * and TLB flushes of each as steps of the core. The core has only one bit that hardware sets, so this is done twice:
+ * with that bit as the dirty bit, and as the young bit.
+ *
+ * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
+ * write of a PTE in the blocks that the operation writes. If the preset has aging, a load races in the same way.
  *
  * <p>The tie shows that the writes are safe, and not that they do what was asked: a fold that gives a PTE
  * another page or other permissions passes, if the block ends up uniform. The tie does not see:
@@ -87,24 +92,29 @@ public final class ContpteTieModel extends TieModel {
         return new ContpteExpander();
     }
 
-    /** The valid PTEs of a state, with one of their two bits. */
-    private record PageTables(ContpteStates states, Map<Address, Pte> ptes) {}
+    /** The valid PTEs of the loaded state as the core sees them, with either the dirty or the young bit. */
+    private record CoreView(ContpteStates states, Map<Address, Pte> ptes) {}
 
-    /** What a run with a race has done. Many moments of a race end alike, and are one transition. */
+    /** The effects of one run with a race. Runs with equal effects count as one transition. */
     private record RaceOutcome(List<HardwareEvent> events, Snapshot state) {}
 
-    /** A state is a snapshot of the kernel, which itself rejects the operations that may not run. */
+    /** Expands snapshots of the implementation. No specification runs; the kernel itself rejects operations. */
     private final class ContpteExpander extends MachineExpander {
         private final Machine boot;
         private final Kernel kernel;
         private final Implementation impl;
         private final Snapshot bootSnapshot;
-        private final List<ContpteStates> views = new ArrayList<>();
-        private final List<PageTables> before = new ArrayList<>();
+
+        /** Two readers of the kernel's page tables: one for the dirty bit, one for the young bit. */
+        private final List<ContpteStates> readers = new ArrayList<>();
+
+        /** What each of the {@link #readers} has read in the loaded state. */
+        private final List<CoreView> before = new ArrayList<>();
+
         private Snapshot loaded;
 
         ContpteExpander() {
-            super(ContpteTieModel.this.question, ContpteTieModel.this.moves, cache.forAnotherWorker());
+            super(ContpteTieModel.this.question, ContpteTieModel.this.actionTable, cache.forAnotherWorker());
             Bounds bounds = question.preset().bounds();
             this.boot = Machine.boot(bounds);
             this.kernel = design.boot(bounds);
@@ -112,7 +122,7 @@ public final class ContpteTieModel extends TieModel {
             this.bootSnapshot = kernel.snapshot();
             this.loaded = bootSnapshot;
             for (TrackedBit bit : TrackedBit.values()) {
-                views.add(new ContpteStates(bounds, kernel.view(), bit));
+                readers.add(new ContpteStates(bounds, kernel.view(), bit));
             }
         }
 
@@ -127,16 +137,18 @@ public final class ContpteTieModel extends TieModel {
             kernel.restore(loaded);
             machine = impl.machine(boot);
             before.clear();
-            for (ContpteStates states : views) {
-                before.add(new PageTables(states, states.ptes()));
+            for (ContpteStates states : readers) {
+                before.add(new CoreView(states, states.ptes()));
             }
         }
 
-        /** No invariant tells the two bits apart in a state without ghost state, so one view suffices. */
+        /**
+         * Checks the core's invariants. Between operations they do not depend on the tracked bit, so one view suffices.
+         */
         @Override
         public @Nullable String violation() {
-            PageTables tables = before.get(0);
-            return violationOf(tables.states().coreWith(tables.ptes()));
+            CoreView view = before.get(0);
+            return violationOf(view.states().coreWith(view.ptes()));
         }
 
         @Override
@@ -147,7 +159,7 @@ public final class ContpteTieModel extends TieModel {
 
         @Override
         public void expand(Sink sink) {
-            for (int action = 0; action < moves.size(); action++) {
+            for (int action = 0; action < actionTable.size(); action++) {
                 try {
                     takeAloneAndRaced(action, sink);
                 } catch (RuntimeException e) {
@@ -158,13 +170,14 @@ public final class ContpteTieModel extends TieModel {
             }
         }
 
+        /** Takes an action without a race, and then with each race that can set a bit in a block that it writes. */
         private void takeAloneAndRaced(int action, Sink sink) {
-            if (impl.run(moves.op(action)) instanceof Result.Rejected) {
+            if (impl.run(actionTable.op(action)) instanceof Result.Rejected) {
                 return;
             }
             Set<PteRace> races =
                     question.preset().hasRaces() ? impl.raceWindows().inWrittenBlocks() : Set.of();
-            judge(action, kernel.snapshot(loaded), sink);
+            emitIfExplained(action, kernel.snapshot(loaded), sink);
             for (PteRace race : races) {
                 if (setsBit(race) && race.isPossible(machine)) {
                     takeAtEachMoment(action, race, sink);
@@ -173,38 +186,42 @@ public final class ContpteTieModel extends TieModel {
             kernel.restore(loaded);
         }
 
-        /** A preset without aging has no load that sets the young bit. */
+        /** Whether the racing access sets a bit in the PTE. A store does; a load does only in a preset with aging. */
         private boolean setsBit(PteRace race) {
             return race.access() == RacingAccess.STORE
                     || race.access() == RacingAccess.LOAD && question.preset().isOn("age");
         }
 
+        /**
+         * Takes an action with the racing access before its first PTE write, then before its second, and so on until
+         * the operation ends before the race. Then does the same for its PTE reads.
+         */
         private void takeAtEachMoment(int action, PteRace race, Sink sink) {
             Set<RaceOutcome> outcomes = new HashSet<>();
             for (boolean beforeWrite : List.of(true, false)) {
                 int number = 0;
                 do {
                     number++;
-                    Op raced = new Raced(moves.op(action), race.at(beforeWrite, number));
+                    Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, number));
                     variant = raced;
                     kernel.restore(loaded);
                     impl.run(raced);
                     RaceOutcome outcome = new RaceOutcome(impl.events(), kernel.snapshot(loaded));
-                    if (outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance)
-                            && outcomes.add(outcome)) {
+                    boolean hardwareSetBit = outcome.events().stream().anyMatch(HardwareEvent.Marked.class::isInstance);
+                    if (hardwareSetBit && outcomes.add(outcome)) {
                         sink.count(COUNTERS.indexOf(RACED));
-                        judge(action, outcome.state(), sink);
+                        emitIfExplained(action, outcome.state(), sink);
                     }
                 } while (impl.raceOverlapped());
             }
         }
 
         /** Emits the state that the kernel has just reached, if the core explains how it got there. */
-        private void judge(int action, Snapshot after, Sink sink) {
-            for (PageTables tables : before) {
+        private void emitIfExplained(int action, Snapshot after, Sink sink) {
+            for (CoreView view : before) {
                 ContpteExplainer explainer = new ContpteExplainer(
-                        tables.states(),
-                        tables.ptes(),
+                        view.states(),
+                        view.ptes(),
                         currentStep(action),
                         step -> sink.count(COUNTERS.indexOf(step)));
                 if (!explainer.explains(impl.events())) {

@@ -26,21 +26,36 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Coverage counters of the exhaustive search: property preconditions, rejections and races. Rejections, hardware
- * monitors and the invariants of steps are counted per step, the rest per state.
+ * The coverage counters of an exhaustive search, which show what a passing search has really tested. The engine keeps
+ * them in one flat array. This class defines the index and name of each, and updates them for a state. The array has
+ * these groups, in this order:
+ *
+ * <ol>
+ *   <li>for each invariant, how often its precondition held;
+ *   <li>the same for each monitor, a property of the hardware events of a step;
+ *   <li>for each monitor that only asks for review, how often it was broken;
+ *   <li>for each progress property, the states that tested it;
+ *   <li>for each race, the states in which it was under way; see {@link RaceCounters};
+ *   <li>for each kind of operation and each reason, how often it was rejected;
+ *   <li>single counters, from {@link #STUCK} on;
+ *   <li>the design's own conditions, from {@link #SOMETIMES} on.
+ * </ol>
+ *
+ * <p>Rejections, monitors and the invariants of steps are counted per step, the rest per state.
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
-    private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
 
-    /** Where each group of counters begins. */
-    private static final int MONITORS = Invariants.ALL.size();
+    
 
-    static final int REVIEWS = MONITORS + Monitors.ALL.size();
-    private static final int LIVENESS = REVIEWS + Monitors.FOR_REVIEW.size();
-    private static final int RACES = LIVENESS + Liveness.values().length;
-    static final int REJECTIONS = RACES + races().size();
-    private static final int OTHERS = REJECTIONS + Ops.KINDS.size() * REASONS;
+    // The index at which each group of counters begins.
+    private static final int FIRST_MONITOR = Invariants.ALL.size();
+
+    static final int REVIEWS = FIRST_MONITOR + Monitors.ALL.size();
+    private static final int FIRST_LIVENESS = REVIEWS + Monitors.FOR_REVIEW.size();
+    private static final int FIRST_RACE = FIRST_LIVENESS + Liveness.values().length;
+    static final int REJECTIONS = FIRST_RACE + RaceCounters.NAMES.size();
+    private static final int FIRST_OTHER = REJECTIONS + Ops.KINDS.size() * REASONS;
 
     /** The names of all counters. */
     static final List<String> NAMES = names();
@@ -50,38 +65,44 @@ final class CoverageCounters {
             Monitors.ALL.stream().map(monitor -> monitor.name()).collect(Collectors.toSet());
 
     /** States in which no operation changes anything. */
-    static final int STUCK = OTHERS;
+    static final int STUCK = FIRST_OTHER;
 
     /** States at the depth limit. */
-    static final int CUT = OTHERS + 1;
+    static final int CUT = FIRST_OTHER + 1;
 
-    /** Divergences that {@link Question#wanted} filtered out. */
-    static final int UNWANTED = OTHERS + 2;
+    /** Failures that {@link Question#wanted} filtered out. */
+    static final int UNWANTED = FIRST_OTHER + 2;
 
     /** Steps in which the design chose otherwise than the reference. */
-    static final int DIFFERING = OTHERS + 3;
+    static final int DIFFERING = FIRST_OTHER + 3;
 
     /** States that needed a progress check of their own; see {@link Descent}. */
-    static final int PROGRESS_SEARCHED = OTHERS + 4;
+    static final int PROGRESS_SEARCHED = FIRST_OTHER + 4;
 
     /** States whose progress check gave up. */
-    static final int PROGRESS_UNDECIDED = OTHERS + 5;
+    static final int PROGRESS_UNDECIDED = FIRST_OTHER + 5;
 
     /** States in which the features of the preset meet on one page. */
-    static final int TOGETHER = OTHERS + 6;
+    static final int TOGETHER = FIRST_OTHER + 6;
 
-    /** States in which a wider twin has reached the goal of its {@link Widening}. */
-    static final int WIDE = OTHERS + 7;
+    /** States that reach the goal of the preset's {@link Widening}, such as two pages in swap at once. */
+    static final int WIDE = FIRST_OTHER + 7;
 
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
-    static final int SOMETIMES = OTHERS + 8;
+    static final int SOMETIMES = FIRST_OTHER + 8;
 
-    private final Oracle oracle = new Oracle();
-    private final Oracle oracleOfSteps = new Oracle();
-    private final long[] before = new long[Invariants.ALL.size()];
-    private final int[] seen = new int[CALLS.size()];
+    // An oracle evaluates the invariants, and counts how often their preconditions hold.
+    private final Oracle stateOracle = new Oracle();
+    private final Oracle stepOracle = new Oracle();
 
+    /** The oracle's count of each invariant's precondition, before it judged the last state. */
+    private final long[] preconditionsBefore = new long[Invariants.ALL.size()];
+
+    private final RaceCounters races = new RaceCounters(FIRST_RACE);
+
+    /** Tells whether the features of the preset act on one page at once. */
     private final Meeting meeting;
+
     private final @Nullable Widening widening;
 
     CoverageCounters(Preset preset) {
@@ -97,7 +118,7 @@ final class CoverageCounters {
         for (Liveness property : Liveness.values()) {
             names.add("precondition " + property.property());
         }
-        races().forEach(race -> names.add("race " + race));
+        RaceCounters.NAMES.forEach(race -> names.add("race " + race));
         for (OpKind kind : Ops.KINDS) {
             for (Rejection reason : Rejection.values()) {
                 names.add("rejected " + kind.name() + " " + reason.text());
@@ -115,14 +136,14 @@ final class CoverageCounters {
         return List.copyOf(names);
     }
 
-    /** Picks from all counters those of the preconditions, by property. */
+    /** Extracts from the values of all counters how often each property's precondition held, by the property's name. */
     static Map<String, Long> ofPreconditions(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int i = 0; i < Invariants.ALL.size(); i++) {
             counts.put(Invariants.ALL.get(i).name(), counters.get(i));
         }
         for (int i = 0; i < Monitors.ALL.size(); i++) {
-            counts.put(Monitors.ALL.get(i).name(), counters.get(MONITORS + i));
+            counts.put(Monitors.ALL.get(i).name(), counters.get(FIRST_MONITOR + i));
         }
         for (Liveness property : Liveness.values()) {
             counts.put(property.property(), counters.get(liveness(property)));
@@ -130,36 +151,16 @@ final class CoverageCounters {
         return counts;
     }
 
-    /** Picks from all counters those of the races, by name. */
+    /** Extracts from the values of all counters how often each race occurred, by the race's name. */
     static Map<String, Long> ofRaces(List<Long> counters) {
         Map<String, Long> counts = new LinkedHashMap<>();
-        List<String> races = races();
-        for (int i = 0; i < races.size(); i++) {
-            counts.put(races.get(i), counters.get(RACES + i));
+        for (int i = 0; i < RaceCounters.NAMES.size(); i++) {
+            counts.put(RaceCounters.NAMES.get(i), counters.get(FIRST_RACE + i));
         }
         return counts;
     }
 
-    private static String name(int call) {
-        return OpKind.kebab(CALLS.get(call).getSimpleName());
-    }
-
-    /** Race names: each pair of calls, then each call with a locked folio, migration, writeback and swapoff. */
-    private static List<String> races() {
-        List<String> names = new ArrayList<>();
-        for (int i = 0; i < CALLS.size(); i++) {
-            for (int j = 0; j <= i; j++) {
-                names.add(name(i) + " with " + name(j));
-            }
-        }
-        for (String partner : List.of("a locked folio", "migration", "writeback", "swapoff")) {
-            for (int i = 0; i < CALLS.size(); i++) {
-                names.add(name(i) + " with " + partner);
-            }
-        }
-        return names;
-    }
-
+    /** The index of the counter for one reason to reject one kind of operation. */
     static int rejection(int kind, Rejection reason) {
         return rejection(kind, reason.ordinal());
     }
@@ -169,64 +170,37 @@ final class CoverageCounters {
     }
 
     static int liveness(Liveness property) {
-        return LIVENESS + property.ordinal();
+        return FIRST_LIVENESS + property.ordinal();
     }
 
     static int monitor(int monitor) {
-        return MONITORS + monitor;
+        return FIRST_MONITOR + monitor;
     }
 
     /** The invariants that a state violates, assuming correct reference counts. Records which preconditions held. */
     List<String> judge(Machine m) {
-        for (int i = 0; i < before.length; i++) {
-            before[i] = oracle.preconditions(i);
+        for (int i = 0; i < preconditionsBefore.length; i++) {
+            preconditionsBefore[i] = stateOracle.preconditions(i);
         }
-        return oracle.judge(m);
+        return stateOracle.judge(m);
     }
 
     /** The invariants that a step violates. Counts those whose preconditions held. */
     List<String> judgeStep(TakenStep step, Sink sink) {
-        return oracleOfSteps.judge(step, sink::count);
+        return stepOracle.judge(step, sink::count);
     }
 
-    /** Updates the counters for the state last passed to {@link #judge}. */
+    /** Updates the counters for the state that was last passed to {@link #judge}. */
     void count(Machine m, Sink sink) {
-        count(meeting.happensIn(m), TOGETHER, sink);
-        count(widening != null && widening.isReachedIn(m), WIDE, sink);
-        for (int i = 0; i < before.length; i++) {
-            count(oracle.preconditions(i) > before[i], i, sink);
+        countIf(meeting.happensIn(m), TOGETHER, sink);
+        countIf(widening != null && widening.isReachedIn(m), WIDE, sink);
+        for (int i = 0; i < preconditionsBefore.length; i++) {
+            countIf(stateOracle.preconditions(i) > preconditionsBefore[i], i, sink);
         }
-        if (m.mms().any(mm -> mm.call() != null)) {
-            races(m, sink);
+        races.count(m, sink);
         }
-    }
-
-    private void races(Machine m, Sink sink) {
-        Arrays.fill(seen, 0);
-        m.mms().forEach((id, mm) -> {
-            Call call = mm.call();
-            if (call != null) {
-                seen[CALLS.indexOf(call.getClass())]++;
-            }
-        });
-        boolean locked = m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM);
-        boolean migration = m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION);
-        boolean writeback = m.folios().any(Folio::writeback);
-        boolean inSwapoff = m.swapoffRunning();
-        int pairs = RACES;
-        int partnerCounter = RACES + seen.length * (seen.length + 1) / 2;
-        for (int i = 0; i < seen.length; i++) {
-            for (int j = 0; j <= i; j++, pairs++) {
-                count(seen[i] > 0 && (i == j ? seen[i] > 1 : seen[j] > 0), pairs, sink);
-            }
-            count(seen[i] > 0 && locked, partnerCounter + i, sink);
-            count(seen[i] > 0 && migration, partnerCounter + seen.length + i, sink);
-            count(seen[i] > 0 && writeback, partnerCounter + 2 * seen.length + i, sink);
-            count(seen[i] > 0 && inSwapoff, partnerCounter + 3 * seen.length + i, sink);
-        }
-    }
-
-    private static void count(boolean met, int counter, Sink sink) {
+        
+        private static void countIf(boolean met, int counter, Sink sink) {
         if (met) {
             sink.count(counter);
         }

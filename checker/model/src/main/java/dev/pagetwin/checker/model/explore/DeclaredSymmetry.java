@@ -31,11 +31,19 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests a design's declaration that it treats ids alike: takes random runs of a preset twice, once with the processes,
- * frames or slots renamed, and requires the same results.
+ * Tests a design's {@code @Symmetric} declaration, that it behaves alike however processes, frames and swap slots are
+ * numbered. Symmetry reduction relies on that, so {@link PairModel} runs this test before the search:
  *
- * <p>A search cannot rename what the design itself stores. So the test also finds the kinds of id that show in the
- * design's saved state, and the search keeps those apart.
+ * <ol>
+ *   <li>Draw a short random sequence of operations, and run it on the design.
+ *   <li>For each of the three {@link IdKinds}, renumber the ids of that kind in all operations, and run the sequence
+ *       again.
+ *   <li>Require the same result from each step.
+ * </ol>
+ *
+ * <p>The search cannot renumber ids inside the design's own state. So the test also compares the design's saved state
+ * between the two runs. Where that differs, the design stores ids of this kind, and the search must not merge states
+ * that differ in them.
  */
 final class DeclaredSymmetry {
     private static final int RUNS = 8;
@@ -44,14 +52,14 @@ final class DeclaredSymmetry {
     private final Question question;
     private final Bounds bounds;
     private final Design design;
-    private final ActionTable moves;
+    private final ActionTable actionTable;
     private final Random random = new Random(1);
 
-    private DeclaredSymmetry(Question question, Design design, ActionTable moves) {
+    private DeclaredSymmetry(Question question, Design design, ActionTable actionTable) {
         this.question = question;
         this.bounds = question.preset().bounds();
         this.design = design;
-        this.moves = moves;
+        this.actionTable = actionTable;
     }
 
     /**
@@ -59,8 +67,8 @@ final class DeclaredSymmetry {
      *
      * @throws BadInput if a renamed run ends otherwise
      */
-    static BitSet storedIds(Question question, Design design, ActionTable moves) {
-        DeclaredSymmetry test = new DeclaredSymmetry(question, design, moves);
+    static BitSet storedIds(Question question, Design design, ActionTable actionTable) {
+        DeclaredSymmetry test = new DeclaredSymmetry(question, design, actionTable);
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
             List<Op> ops = test.randomSteps();
@@ -74,22 +82,25 @@ final class DeclaredSymmetry {
         return stored;
     }
 
-    /** What a design has shown after each step, up to its first failure. */
+    /** The result and the design's saved state after each step of a run, up to its first failure. */
     private record Trace(List<String> answers, List<long[]> states) {}
 
-    /** A kind of step is drawn first, and never one that changes nothing, so that pages get through swap. */
+    /**
+     * Draws a sequence of operations that the specification allows. Each draw picks the kind of operation first, and
+     * never a step that changes nothing, so that even a short run gets pages through swap.
+     */
     private List<Op> randomSteps() {
         List<Op> ops = new ArrayList<>();
         Machine m = Machine.boot(bounds);
         for (int step = 0; step < STEPS; step++) {
             Map<Integer, List<Op>> byKind = new TreeMap<>();
-            for (int action = 0; action < moves.size(); action++) {
-                if (!moves.onlyObserves(action) && moves.op(action).guard(m) == null) {
-                    byKind.computeIfAbsent(moves.kind(action), kind -> new ArrayList<>())
-                            .add(moves.op(action));
+            for (int action = 0; action < actionTable.size(); action++) {
+                if (!actionTable.onlyObserves(action) && actionTable.op(action).guard(m) == null) {
+                    byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
+                            .add(actionTable.op(action));
                 }
             }
-            Op op = draw(new ArrayList<>(byKind.values()), m, ops);
+            Op op = drawStep(new ArrayList<>(byKind.values()), m, ops);
             if (op == null) {
                 break;
             }
@@ -99,8 +110,13 @@ final class DeclaredSymmetry {
         return ops;
     }
 
-    /** Prefers the kinds that the run has taken least often. */
-    private @Nullable Op draw(List<List<Op>> kinds, Machine m, List<Op> earlier) {
+    /**
+     * Draws a step that changes the state, preferring the kinds that the run has taken least often; null if there is
+     * none.
+     *
+     * @param kinds the allowed operations, one list for each kind
+     */
+    private @Nullable Op drawStep(List<List<Op>> kinds, Machine m, List<Op> earlier) {
         Collections.shuffle(kinds, random);
         kinds.sort(Comparator.comparingLong(kind ->
                 earlier.stream().filter(kind.get(0).getClass()::isInstance).count()));
@@ -115,6 +131,7 @@ final class DeclaredSymmetry {
         return null;
     }
 
+    /** Boots the design, takes the prefix without recording it, and records the other operations. */
     private Trace trace(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
         LiveRun run = new LiveRun(new Twin(bounds, kernel, question.compare(), Observer.NONE)).withShortcuts();
@@ -129,26 +146,30 @@ final class DeclaredSymmetry {
         return trace;
     }
 
-    /** @throws BadInput if the renamed run ends otherwise */
+    /**
+     * Repeats a run with the ids of one kind renumbered. Returns whether the design's saved state then differs.
+     *
+     * @throws BadInput if the renamed run ends otherwise
+     */
     private boolean storesIds(int kind, List<Op> ops, Trace original) {
-        int[] names = anyRenaming(kind);
-        if (IntStream.range(0, names.length).allMatch(id -> names[id] == id)) {
+        int[] newIds = randomRenaming(kind);
+        if (IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id)) {
             return false;
         }
-        // The machine boots with the first process, which must hand over to its new name.
+        // The machine boots with process 0. To renumber that, it forks a process with the new number, and exits.
         MmId first = MmId.of(0);
-        List<Op> prefix = kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(names[0])), new Exit(first)) : List.of();
+        List<Op> prefix = kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();
         Trace renamed =
-                trace(prefix, ops.stream().map(op -> renamed(op, kind, names)).toList());
+                trace(prefix, ops.stream().map(op -> renamed(op, kind, newIds)).toList());
         boolean stores = false;
         for (int step = 0;
                 step < Math.min(original.answers().size(), renamed.answers().size());
                 step++) {
             String answer = original.answers().get(step);
-            String other = renamed.answers().get(step);
-            if (!answer.equals(other)) {
-                throw new BadInput("design " + design.name() + ": found " + other + " from "
-                        + OpText.of(renamed(ops.get(step), kind, names))
+            String renamedAnswer = renamed.answers().get(step);
+            if (!answer.equals(renamedAnswer)) {
+                throw new BadInput("design " + design.name() + ": found " + renamedAnswer + " from "
+                        + OpText.of(renamed(ops.get(step), kind, newIds))
                         + " once the " + List.of("processes", "frames", "slots").get(kind) + " are renamed, expected "
                         + answer
                         + " as @Symmetric declares; remove that, or use --symmetry off");
@@ -159,11 +180,12 @@ final class DeclaredSymmetry {
         return stores;
     }
 
-    /** The new number of each id. Folios and swap devices stay whole. */
-    private int[] anyRenaming(int kind) {
+    /** A random new number for each id of a kind. Large folios and swap devices are kept together. */
+    private int[] randomRenaming(int kind) {
         if (kind != IdKinds.MM && (bounds.order() > 0 || bounds.devices() > 1)) {
             List<int[]> orders =
                     kind == IdKinds.PAGE ? FolioPermutations.frames(bounds) : FolioPermutations.slots(bounds);
+            // The first permutation is the identity, which tests nothing.
             return orders.get(orders.size() == 1 ? 0 : 1 + random.nextInt(orders.size() - 1));
         }
         int count = List.of(bounds.mms(), bounds.pages(), bounds.slots()).get(kind);
@@ -171,16 +193,17 @@ final class DeclaredSymmetry {
         return IntStream.range(0, count).map(id -> (id + shift) % count).toArray();
     }
 
-    private static Op renamed(Op op, int kind, int[] names) {
+    /** The operation with each argument of this kind of id replaced by its new number. */
+    private static Op renamed(Op op, int kind, int[] newIds) {
         List<@Nullable Object> values = new ArrayList<>();
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             Object value = arg.of(op);
             if (kind == IdKinds.MM && value instanceof MmId mm) {
-                value = MmId.of(names[mm.index()]);
+                value = MmId.of(newIds[mm.index()]);
             } else if (kind == IdKinds.PAGE && value instanceof Pfn page) {
-                value = Pfn.of(names[page.index()]);
+                value = Pfn.of(newIds[page.index()]);
             } else if (kind == IdKinds.SLOT && value instanceof SlotId slot) {
-                value = SlotId.of(names[slot.index()]);
+                value = SlotId.of(newIds[slot.index()]);
             }
             values.add(value);
         }

@@ -9,21 +9,25 @@ import dev.pagetwin.spec.op.catalog.Finishing;
 import dev.pagetwin.spec.op.catalog.Teardown;
 
 /**
- * Proves progress on the explored graph without storing an edge. A state needs one transition that lowers {@link
- * Remaining#total}: a {@link Finishing} step or, if the machine is idle, a step of {@link Teardown}. The search visits
- * that successor too, or one that differs only in its ids and so has the same measure. The measure cannot fall forever,
- * so each chain ends in a state without such a transition. Only those states get the {@link LivenessCheck}.
+ * Proves cheaply, during the search, that most states can make progress: their calls can finish, and then all memory
+ * can be freed. The direct test, {@link LivenessCheck}, is a small search of its own for each state.
  *
- * <p>The proof needs all states, but a failed check is a violation however the search ends.
+ * <p>The proof uses a measure, {@link Remaining#total}, of the work and resources left in a state. A state is fine if
+ * one of its transitions lowers the measure: a {@link Finishing} step or, on an idle machine, a step of
+ * {@link Teardown}. The search visits that successor too (or an equivalent one), and examines it in the same way. The
+ * measure cannot fall forever, so each such chain ends in a state without such a transition. Only those states get the
+ * {@link LivenessCheck}.
+ *
+ * <p>The proof holds only if the search visits all states. A failed check is a violation in any case.
  */
 final class Descent {
-    private final ActionTable moves;
+    private final ActionTable actionTable;
     private long remaining;
     private boolean idle;
     private boolean found;
 
-    Descent(ActionTable moves) {
-        this.moves = moves;
+    Descent(ActionTable actionTable) {
+        this.actionTable = actionTable;
     }
 
     /** Starts on the transitions of a state, and counts which property it tests. */
@@ -36,8 +40,8 @@ final class Descent {
 
     /** Notes a transition whose successor the search will visit. */
     void see(Machine before, int action, Machine after) {
-        if (!found && (idle ? moves.tearsDown(action) : moves.finishes(action))) {
-            found = Remaining.total(after) < remaining && Finishing.counts(moves.op(action), before);
+        if (!found && (idle ? actionTable.tearsDown(action) : actionTable.finishes(action))) {
+            found = Remaining.total(after) < remaining && Finishing.counts(actionTable.op(action), before);
         }
     }
 

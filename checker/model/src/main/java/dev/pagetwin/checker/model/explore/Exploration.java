@@ -30,7 +30,10 @@ public final class Exploration {
         SearchResult search(Model model, Options options) throws E;
     }
 
-    /** Ends a search that trusts the specification, at the design's first failure or its first choice of its own. */
+    /**
+     * Aborts a search that skips the invariants ({@link Question#trustsSpecification}), as soon as the design fails or
+     * makes a choice of its own. The search then starts again, with the invariants.
+     */
     static final class DesignDiffers extends RuntimeException {
         private static final long serialVersionUID = 1;
     }
@@ -48,26 +51,26 @@ public final class Exploration {
     public static <E extends Exception> ExplorationResult of(Question question, Options options, Searcher<E> searcher)
             throws E {
         long startNanos = System.nanoTime();
-        AtomicLong max = new AtomicLong();
+        AtomicLong peakBytes = new AtomicLong();
         PairModel model = new PairModel(question);
         Options watched = options.withObserver(progress -> {
-            max.accumulateAndGet(progress.memory(), Math::max);
+            peakBytes.accumulateAndGet(progress.memory(), Math::max);
             options.observer().at(progress);
         });
         SearchResult outcome;
         try {
             outcome = searcher.search(model, watched);
-        } catch (DesignDiffers invariantsMatter) {
+        } catch (DesignDiffers differs) {
             return of(question.trusting(false), options, searcher);
         } catch (TraceNotRepeated e) {
             Design design = question.design();
             throw design == null ? e : design.notRepeated();
         }
         return new ExplorationResult(
-                question, outcome, failing(model, outcome), max.get(), System.nanoTime() - startNanos);
+                question, outcome, failingSteps(model, outcome), peakBytes.get(), System.nanoTime() - startNanos);
     }
 
-    private static @Nullable List<Op> failing(PairModel model, SearchResult outcome) {
+    private static @Nullable List<Op> failingSteps(PairModel model, SearchResult outcome) {
         SearchResult.Violation violation = outcome.violation();
         if (violation == null) {
             return null;

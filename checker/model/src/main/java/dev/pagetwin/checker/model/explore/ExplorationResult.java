@@ -21,6 +21,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The result and coverage of an exhaustive search.
  *
+ * <p>Most methods read the {@link CoverageCounters} of the search, so that a report can say what a pass has not tested:
+ * operations that never ran, races that never occurred, and properties whose preconditions never held. A
+ * <em>preset</em> is the named configuration that was searched: the size of the machine and the enabled operations.
+ *
  * @param outcome the engine's result
  * @param failing a shortest operation sequence that ends in a matching failure, or null if none was found
  * @param bytes peak memory use of the tables and queue
@@ -33,18 +37,20 @@ public record ExplorationResult(
         return outcome.status() == SearchResult.Status.EXHAUSTED && statesAtDepthLimit() == 0;
     }
 
-    /** The comparison with which {@link #failing} replays. */
+    /** The kind of comparison with which a replay of {@link #failing} shows the failure. */
     public Compare compare() {
         SearchResult.Violation violation = outcome.violation();
         return violation != null && violation.ofProgress() ? Compare.PROGRESS : question.compare();
     }
 
-    /** The number of states that tested a property: those with work in progress, or the idle ones for teardown. */
+    /**
+     * The number of states that tested a progress property: busy ones that calls finish, idle ones that all is freed.
+     */
     public long tested(Liveness property) {
         return counter(CoverageCounters.liveness(property));
     }
 
-    /** The number of states whose progress did not follow from a transition of the preset, and was searched for. */
+    /** The number of states for which {@link Descent} could not prove progress, so that it was checked directly. */
     public long progressSearched() {
         return counter(CoverageCounters.PROGRESS_SEARCHED);
     }
@@ -84,7 +90,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.DIFFERING);
     }
 
-    /** The names of the broken monitors that only ask for review. */
+    /** The names of the monitors (rules for hardware events) that were broken, but only ask for a human's review. */
     public List<String> forReview() {
         return IntStream.range(0, Monitors.FOR_REVIEW.size())
                 .filter(i -> counter(CoverageCounters.REVIEWS + i) > 0)
@@ -92,7 +98,7 @@ public record ExplorationResult(
                 .toList();
     }
 
-    /** The number of states in which the features of a generated preset meet on one page. */
+    /** The number of states in which all features of a preset such as {@code swap+fork} act on the same page. */
     public long together() {
         return counter(CoverageCounters.TOGETHER);
     }
@@ -102,7 +108,7 @@ public record ExplorationResult(
         return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
     }
 
-    /** The number of states in which a wider twin has two pages in swap or three processes, as its name promises. */
+    /** The number of states that use the extra room of a widened preset: two pages in swap, or three processes. */
     public long wideStates() {
         return counter(CoverageCounters.WIDE);
     }
@@ -123,6 +129,7 @@ public record ExplorationResult(
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
         for (int i = 0; i < CoverageCounters.STUCK; i++) {
+            // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
             if (i < CoverageCounters.REJECTIONS || counter(i) > 0) {
                 counts.put(CoverageCounters.NAMES.get(i), counter(i));
             }
@@ -133,7 +140,7 @@ public record ExplorationResult(
     /** The execution count of each operation in the preset. */
     public Map<String, Long> taken() {
         Map<String, Long> taken = new TreeMap<>();
-        eachAction((kind, op, n) -> taken.merge(kind.name(), n, Long::sum));
+        eachAction((kind, op, count) -> taken.merge(kind.name(), count, Long::sum));
         return taken;
     }
 
@@ -144,12 +151,12 @@ public record ExplorationResult(
 
     /** Argument values never covered, such as {@code fault page=none}, for operations that did run. */
     public List<String> argumentsNeverTaken() {
-        Set<String> idle = Set.copyOf(operationsNeverTaken());
+        Set<String> neverTaken = Set.copyOf(operationsNeverTaken());
         Map<String, Long> taken = new TreeMap<>();
-        eachAction((kind, op, n) -> {
+        eachAction((kind, op, count) -> {
             for (OpKind.Arg arg : kind.args()) {
-                if (!idle.contains(kind.name())) {
-                    taken.merge(Preset.text(kind, arg, op), n, Long::sum);
+                if (!neverTaken.contains(kind.name())) {
+                    taken.merge(Preset.text(kind, arg, op), count, Long::sum);
                 }
             }
         });
@@ -182,7 +189,10 @@ public record ExplorationResult(
         Map<String, Long> counts = new LinkedHashMap<>();
         for (int kind = 0; kind < Ops.KINDS.size(); kind++) {
             OpKind opKind = Ops.KINDS.get(kind);
-            for (Rejection reason : enabled.contains(opKind.name()) ? opKind.rejections() : Set.<Rejection>of()) {
+            if (!enabled.contains(opKind.name())) {
+                continue;
+            }
+            for (Rejection reason : opKind.rejections()) {
                 counts.put(opKind.name() + " " + reason.text(), counter(CoverageCounters.rejection(kind, reason)));
             }
         }
@@ -197,8 +207,8 @@ public record ExplorationResult(
     /** The names with a zero count. */
     public static List<String> withoutCount(Map<String, Long> counts) {
         List<String> neverCounted = new ArrayList<>();
-        counts.forEach((name, n) -> {
-            if (n == 0) {
+        counts.forEach((name, count) -> {
+            if (count == 0) {
                 neverCounted.add(name);
             }
         });
@@ -207,7 +217,7 @@ public record ExplorationResult(
 
     /** Receives an operation, its kind and its execution count. */
     private interface ActionVisitor {
-        void visit(OpKind kind, Op op, long n);
+        void visit(OpKind kind, Op op, long count);
     }
 
     private void eachAction(ActionVisitor visitor) {

@@ -10,42 +10,60 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Permutations of page frames or swap slots that preserve the machine's structure. Only aligned groups of the largest
- * folio size move, which keeps alignment and contiguity. A trailing partial group stays in place. The identity comes
- * first.
+ * The ways in which symmetry reduction may renumber page frames or swap slots, when not every numbering is valid. A
+ * permutation is an array of ids, and the identity comes first in each list.
+ *
+ * <p>Ids move only in aligned <em>groups</em> of the largest folio size, which keeps large folios aligned and
+ * contiguous. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
+ * {@code [2, 3, 0, 1]}. A trailing partial group stays in place. Groups are further divided into classes, such as by
+ * swap device, and change places only within their class.
  */
 final class FolioPermutations {
     /** The most permutations: each one costs an encoding per state. Groups that would make more stay in place. */
-    private static final int MAX = 24;
+    private static final int MAX_PERMUTATIONS = 24;
 
     private FolioPermutations() {}
 
-    /** With dynamic tag storage, groups change places only if one page holds the tags of both. */
-    static List<int[]> frames(Bounds b) {
-        return within(b.pages(), b.order(), first -> b.regions().isEmpty() ? 0 : tagPageOfGroup(b, first));
+    /**
+     * The permutations of frames. With dynamic tag storage, groups change places only if one page holds the tags of
+     * both.
+     */
+    static List<int[]> frames(Bounds bounds) {
+        return permuteGroups(bounds.pages(), bounds.order(), first -> bounds.regions().isEmpty() ? 0 : tagPageOfGroup(bounds, first));
     }
 
-    /** Each slot stays on its swap device. */
-    static List<int[]> slots(Bounds b) {
-        int perDevice = b.slots() / b.devices();
-        int size = 1 << b.order();
-        return within(
-                b.slots(), b.order(), first -> first % perDevice + size <= perDevice ? first / perDevice : -1 - first);
+    /**
+     * The permutations of slots. Each slot stays on its swap device, and a group that spans two devices stays in place.
+     */
+    static List<int[]> slots(Bounds bounds) {
+        int perDevice = bounds.slots() / bounds.devices();
+        int size = 1 << bounds.order();
+        return permuteGroups(
+                bounds.slots(), bounds.order(), first -> first % perDevice + size <= perDevice ? first / perDevice : ownClass(first));
     }
 
-    /** The page that holds all tags of a group. If there is none, a negative number that no other group has. */
-    private static int tagPageOfGroup(Bounds b, int first) {
-        int last = first + (1 << b.order()) - 1;
-        for (Region region : b.regions()) {
-            if (region.holds(first, 1 << b.order()) && region.tagPage(first) == region.tagPage(last)) {
+    /** A class for the group with this first id alone, which therefore never moves. Other classes are not negative. */
+    private static int ownClass(int first) {
+        return -1 - first;
+    }
+    
+    /** The page that holds all tags of a group, or the group's {@link #ownClass} if no single page does. */
+    private static int tagPageOfGroup(Bounds bounds, int first) {
+        int last = first + (1 << bounds.order()) - 1;
+        for (Region region : bounds.regions()) {
+            if (region.holds(first, 1 << bounds.order()) && region.tagPage(first) == region.tagPage(last)) {
                 return region.tagPage(first);
             }
         }
-        return -1 - first;
+        return ownClass(first);
     }
 
-    /** @param classOf gives equal numbers for the first ids of groups that may change places */
-    private static List<int[]> within(int count, int order, IntUnaryOperator classOf) {
+    /**
+     * The permutations of {@code count} ids in groups of 2^order.
+     *
+     * @param classOf gives the class of a group from its first id
+     */
+    private static List<int[]> permuteGroups(int count, int order, IntUnaryOperator classOf) {
         int size = 1 << order;
         Map<Integer, List<Integer>> classes = new TreeMap<>();
         for (int first = 0; first + size <= count; first += size) {
@@ -54,20 +72,21 @@ final class FolioPermutations {
         }
         List<int[]> permutations = List.of(IntStream.range(0, count).toArray());
         for (List<Integer> groups : classes.values()) {
-            if (factorial(groups.size()) <= MAX / permutations.size()) {
+            if (factorial(groups.size()) <= MAX_PERMUTATIONS / permutations.size()) {
                 permutations = withEachOrderOf(groups, size, permutations);
             }
         }
         return permutations;
     }
 
+    /** Combines each permutation so far with each order of the groups of one more class, given by their first ids. */
     private static List<int[]> withEachOrderOf(List<Integer> groups, int size, List<int[]> ofOtherGroups) {
         List<int[]> permutations = new ArrayList<>();
         for (int[] others : ofOtherGroups) {
-            for (int[] places : Permutations.all(groups.size())) {
+            for (int[] groupOrder : Permutations.all(groups.size())) {
                 int[] numbers = others.clone();
-                for (int i = 0; i < places.length; i++) {
-                    System.arraycopy(others, groups.get(places[i]), numbers, groups.get(i), size);
+                for (int i = 0; i < groupOrder.length; i++) {
+                    System.arraycopy(others, groups.get(groupOrder[i]), numbers, groups.get(i), size);
                 }
                 permutations.add(numbers);
             }

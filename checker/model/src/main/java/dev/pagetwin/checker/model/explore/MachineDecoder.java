@@ -32,7 +32,12 @@ import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Reads what {@link MachineEncoder} writes, in the same order. Not thread-safe. */
+/**
+ * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Each method here
+ * mirrors the one of the same name there, which shows what each value means. Java evaluates arguments from left to
+ * right, so a constructor call reads its components in their order. An optional value is a flag, followed by the value
+ * if the flag is set. Not thread-safe.
+ */
 final class MachineDecoder {
     private final Machine boot;
     private final Bounds bounds;
@@ -116,46 +121,54 @@ final class MachineDecoder {
     }
 
     private Vma vma() {
-        return new Vma(prot(), flag(), flag() ? Offset.of(number()) : null, flag(), flag(), flag());
+        Prot prot = prot();
+        boolean mte = flag();
+        Offset offset = flag() ? Offset.of(number()) : null;
+        boolean locked = flag();
+        boolean dontCopy = flag();
+        boolean wipeOnFork = flag();
+        return new Vma(prot, mte, offset, locked, dontCopy, wipeOnFork);
     }
 
+    /** Reads a PTE, which starts with the number of its type; null for an empty one. */
     private @Nullable Pte pte() {
         return switch (nibble()) {
-            case 0 -> null;
-            case 1 -> new Pte.Present(pfn(), prot(), flag(), flag(), AccessFlag.values()[nibble()], flag());
-            case 2 -> new Pte.Swap(slot(), flag());
-            case 3 -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], flag());
-            case 4 -> new Pte.Zero(flag(), flag());
+            case TypeCodes.PTE_NONE -> null;
+            case TypeCodes.PTE_PRESENT -> new Pte.Present(pfn(), prot(), flag(), flag(), AccessFlag.values()[nibble()], flag());
+            case TypeCodes.PTE_SWAP -> new Pte.Swap(slot(), flag());
+            case TypeCodes.PTE_MIGRATION -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], flag());
+            case TypeCodes.PTE_ZERO -> new Pte.Zero(flag(), flag());
             default -> throw new IllegalStateException("unknown type of PTE");
         };
     }
 
+    /** Reads the call that a process has in progress, which starts with the number of its type. */
     private Call call() {
         return switch (nibble()) {
-            case 0 -> new Call.SwappingIn(va(), slot(), flag() ? pfn() : null, flag());
-            case 1 -> new Call.Reserving(va(), pfn(), pfn(), nibble(), flag());
-            case 2 -> new Call.Protecting(va(), va(), flag(), flag());
-            case 3 -> new Call.Moving(va(), number(), va(), number(), flag() ? va() : null, flag());
-            case 4 -> new Call.Forking(MmId.of(number()), va());
-            case 5 -> new Call.Zapping(va(), va(), ZapReason.values()[nibble()]);
-            case 6 -> new Call.Collapsing(va(), nibble(), pfn(), flag());
-            case 7 -> new Call.Copying(va(), pfn(), pfn(), flag());
-            case 8 -> new Call.Poking(pfn());
-            case 9 -> new Call.Installing(va(), slot(), pfn());
+            case TypeCodes.CALL_SWAPPING_IN -> new Call.SwappingIn(va(), slot(), flag() ? pfn() : null, flag());
+            case TypeCodes.CALL_RESERVING -> new Call.Reserving(va(), pfn(), pfn(), nibble(), flag());
+            case TypeCodes.CALL_PROTECTING -> new Call.Protecting(va(), va(), flag(), flag());
+            case TypeCodes.CALL_MOVING -> new Call.Moving(va(), number(), va(), number(), flag() ? va() : null, flag());
+            case TypeCodes.CALL_FORKING -> new Call.Forking(MmId.of(number()), va());
+            case TypeCodes.CALL_ZAPPING -> new Call.Zapping(va(), va(), ZapReason.values()[nibble()]);
+            case TypeCodes.CALL_COLLAPSING -> new Call.Collapsing(va(), nibble(), pfn(), flag());
+            case TypeCodes.CALL_COPYING -> new Call.Copying(va(), pfn(), pfn(), flag());
+            case TypeCodes.CALL_POKING -> new Call.Poking(pfn());
+            case TypeCodes.CALL_INSTALLING -> new Call.Installing(va(), slot(), pfn());
             default -> throw new IllegalStateException("unknown type of call");
         };
     }
 
     private Folio folio() {
-        return new Folio(
-                nibble(),
-                FolioLock.values()[nibble()],
-                flag() ? new Destination(pfn(), flag(), flag()) : null,
-                flag(),
-                flag(),
-                flag() ? slot() : null,
-                flag(),
-                flag());
+        int order = nibble();
+        FolioLock lock = FolioLock.values()[nibble()];
+        Destination migratesTo = flag() ? new Destination(pfn(), flag(), flag()) : null;
+        boolean dirty = flag();
+        boolean writeback = flag();
+        SlotId slot = flag() ? slot() : null;
+        boolean lazyFree = flag();
+        boolean ksm = flag();
+        return new Folio(order, lock, migratesTo, dirty, writeback, slot, lazyFree, ksm);
     }
 
     private Page page() {
@@ -179,9 +192,9 @@ final class MachineDecoder {
         for (int i = 0; i < bounds.offsets(); i++) {
             Offset offset = Offset.of(i);
             file = switch (nibble()) {
-                case 0 -> file;
-                case 1 -> file.with(offset, new FileEntry.Resident(pfn()));
-                case 2 -> file.with(offset, new FileEntry.Swapped(slot()));
+                case TypeCodes.FILE_HOLE -> file;
+                case TypeCodes.FILE_RESIDENT -> file.with(offset, new FileEntry.Resident(pfn()));
+                case TypeCodes.FILE_SWAPPED -> file.with(offset, new FileEntry.Swapped(slot()));
                 default -> throw new IllegalStateException("unknown type of page cache entry");
             };
             file = file.withGhost(offset, content());
@@ -207,6 +220,7 @@ final class MachineDecoder {
         return Va.of(number());
     }
 
+    /** Reads an id or a length in pages. */
     private int number() {
         return in.get(idBits);
     }

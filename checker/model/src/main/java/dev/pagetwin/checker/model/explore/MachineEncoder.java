@@ -128,25 +128,25 @@ final class MachineEncoder {
 
     private void pte(@Nullable Pte pte) {
         if (pte == null) {
-            nibble(0);
+            nibble(TypeCodes.PTE_NONE);
         } else if (pte instanceof Pte.Present present) {
-            nibble(1);
+            nibble(TypeCodes.PTE_PRESENT);
             pfn(present.page());
             nibble(present.prot().ordinal());
             flags(present.tagged(), present.dirty());
             nibble(present.age().ordinal());
             flag(present.waits());
         } else if (pte instanceof Pte.Swap swap) {
-            nibble(2);
+            nibble(TypeCodes.PTE_SWAP);
             slot(swap.slot());
             flag(swap.exclusive());
         } else if (pte instanceof Pte.Migration migration) {
-            nibble(3);
+            nibble(TypeCodes.PTE_MIGRATION);
             pfn(migration.page());
             nibble(migration.kind().ordinal());
             flag(migration.dirty());
         } else if (pte instanceof Pte.Zero zero) {
-            nibble(4);
+            nibble(TypeCodes.PTE_ZERO);
             flags(zero.readable(), zero.tagged());
         } else {
             throw new IllegalStateException("no encoding for " + pte);
@@ -155,25 +155,25 @@ final class MachineEncoder {
 
     private void call(Call call) {
         if (call instanceof Call.SwappingIn fault) {
-            nibble(0);
+            nibble(TypeCodes.CALL_SWAPPING_IN);
             va(fault.va());
             slot(fault.slot());
             optionalPfn(fault.page());
             flag(fault.bypass());
         } else if (call instanceof Call.Reserving fault) {
-            nibble(1);
+            nibble(TypeCodes.CALL_RESERVING);
             va(fault.va());
             pfn(fault.page());
             pfn(fault.next());
             nibble(fault.tries());
             flag(fault.allocating());
         } else if (call instanceof Call.Protecting mprotect) {
-            nibble(2);
+            nibble(TypeCodes.CALL_PROTECTING);
             va(mprotect.next());
             va(mprotect.last());
             flags(mprotect.clearing(), mprotect.sawUntagged());
         } else if (call instanceof Call.Moving mremap) {
-            nibble(3);
+            nibble(TypeCodes.CALL_MOVING);
             va(mremap.from());
             number(mremap.len());
             va(mremap.to());
@@ -181,31 +181,31 @@ final class MachineEncoder {
             optionalVa(mremap.next());
             flag(mremap.back());
         } else if (call instanceof Call.Forking fork) {
-            nibble(4);
+            nibble(TypeCodes.CALL_FORKING);
             out.putId(IdKinds.MM, fork.child().index(), idBits);
             va(fork.next());
         } else if (call instanceof Call.Zapping zap) {
-            nibble(5);
+            nibble(TypeCodes.CALL_ZAPPING);
             va(zap.first());
             va(zap.last());
             nibble(zap.reason().ordinal());
         } else if (call instanceof Call.Collapsing collapse) {
-            nibble(6);
+            nibble(TypeCodes.CALL_COLLAPSING);
             va(collapse.va());
             nibble(collapse.order());
             pfn(collapse.to());
             flag(collapse.copied());
         } else if (call instanceof Call.Copying fault) {
-            nibble(7);
+            nibble(TypeCodes.CALL_COPYING);
             va(fault.va());
             pfn(fault.from());
             pfn(fault.to());
             flag(fault.unshare());
         } else if (call instanceof Call.Poking poke) {
-            nibble(8);
+            nibble(TypeCodes.CALL_POKING);
             pfn(poke.page());
         } else if (call instanceof Call.Installing fault) {
-            nibble(9);
+            nibble(TypeCodes.CALL_INSTALLING);
             va(fault.va());
             slot(fault.slot());
             pfn(fault.page());
@@ -254,12 +254,12 @@ final class MachineEncoder {
 
     private void fileEntry(@Nullable FileEntry entry) {
         if (entry == null) {
-            nibble(0);
+            nibble(TypeCodes.FILE_HOLE);
         } else if (entry instanceof FileEntry.Resident resident) {
-            nibble(1);
+            nibble(TypeCodes.FILE_RESIDENT);
             pfn(resident.page());
         } else {
-            nibble(2);
+            nibble(TypeCodes.FILE_SWAPPED);
             slot(((FileEntry.Swapped) entry).slot());
         }
     }

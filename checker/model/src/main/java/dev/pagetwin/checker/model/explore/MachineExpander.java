@@ -11,22 +11,37 @@ import dev.pagetwin.spec.op.SavesTags;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The part of an expander that holds the specification's state. It is encoded after its depth, if that is limited. */
+/**
+ * The base of all expanders in this package. An expander loads one encoded state from the search engine, and emits its
+ * successors. This class holds the specification's part of that state, a {@link Machine}, and encodes and decodes it.
+ * If the search has a depth limit, the encoding begins with one word for the depth.
+ *
+ * <p>The engine knows only <em>actions</em>, the numbers of the {@link ActionTable}. One action may be taken several
+ * times in a state: plainly, with a racing access of another CPU, or with another allocation failing. Such a version of
+ * an action's operation is called a <em>variant</em>.
+ */
 abstract class MachineExpander implements Expander {
     final Question question;
-    final ActionTable moves;
-    final @Nullable Canonicalizer canon;
-    final CheckedStateCache judged;
+    final ActionTable actionTable;
+
+    /** Null if symmetry reduction is off. */
+    final @Nullable Canonicalizer canonicalizer;
+
+    final CheckedStateCache checkedStates;
     final Descent descent;
-    final CoverageCounters coverageCounts;
+    final CoverageCounters coverage;
+
+    /** The key of a successor: the hash of its canonical encoding, which equivalent states share. */
     final Fingerprint key = new Fingerprint();
-    final Fingerprint print = new Fingerprint();
+
+    /** The hash of a successor's encoding as it is, before symmetry reduction. */
+    final Fingerprint fingerprint = new Fingerprint();
 
     /** The output of {@link #encode}. */
     final AnnotatedBits bits = new AnnotatedBits();
 
     /** The number of words that hold the depth: 0 or 1. */
-    final int head;
+    final int depthWords;
 
     /** The loaded state. */
     Machine machine;
@@ -34,62 +49,62 @@ abstract class MachineExpander implements Expander {
     /** The loaded state's depth, if the search has a depth limit. */
     int depth;
 
-    /** The step that is being taken, if it is an action with a race or with other failing allocations; or null. */
+    /** The variant that is being taken, or null while the action's own operation is. */
     @Nullable
     Op variant;
 
     private final MachineEncoder encoder;
     private final MachineDecoder decoder;
 
-    MachineExpander(Question question, ActionTable moves, CheckedStateCache judged) {
+    MachineExpander(Question question, ActionTable actionTable, CheckedStateCache checkedStates) {
         Bounds bounds = question.preset().bounds();
         this.question = question;
-        this.moves = moves;
-        this.coverageCounts = new CoverageCounters(question.preset());
-        this.judged = judged;
-        this.descent = new Descent(moves);
-        this.head = question.depth() == Question.ANY ? 0 : 1;
+        this.actionTable = actionTable;
+        this.coverage = new CoverageCounters(question.preset());
+        this.checkedStates = checkedStates;
+        this.descent = new Descent(actionTable);
+        this.depthWords = question.depth() == Question.ANY ? 0 : 1;
         this.encoder = new MachineEncoder(bounds, bits);
         this.decoder = new MachineDecoder(bounds);
-        this.canon = question.symmetry() ? new Canonicalizer(bounds, bits) : null;
+        this.canonicalizer = question.symmetry() ? new Canonicalizer(bounds, bits) : null;
         this.machine = Machine.boot(bounds);
     }
 
     @Override
     public void load(long[] words, int from, int length) {
-        depth = head == 0 ? 0 : (int) words[from];
-        machine = decoder.get(words, from + head, length - head);
+        depth = depthWords == 0 ? 0 : (int) words[from];
+        machine = decoder.get(words, from + depthWords, length - depthWords);
     }
 
     /** The number of words that {@link #load} has decoded. */
     final int loadedWords() {
-        return head + decoder.wordsRead();
+        return depthWords + decoder.wordsRead();
     }
 
     @Override
     public @Nullable String violation() {
-        List<String> broken = coverageCounts.judge(machine);
+        List<String> broken = coverage.judge(machine);
         return broken.isEmpty() ? null : "breaks " + String.join(", ", broken);
     }
 
-    /** The step that the sink is being told about. */
+    /** The operation that is being taken for an action: the current variant, or else the action's own. */
     final Op currentStep(int action) {
         Op taken = variant;
-        return taken == null ? moves.op(action) : taken;
+        return taken == null ? actionTable.op(action) : taken;
     }
 
     /**
-     * The action as a save in which every allocation fails, or null. Such an action also stands for each nth
-     * allocation.
+     * The action's operation if it saves tags with an injected allocation failure; otherwise null. The expanders take
+     * such an action again as variants, in which a later allocation is the first to fail.
      */
     final @Nullable SavesTags failingSave(int action) {
-        return moves.op(action) instanceof SavesTags save && save.tagalloc().injects() ? save : null;
+        return actionTable.op(action) instanceof SavesTags save && save.tagalloc().injects() ? save : null;
     }
 
     /** The progress check of the loaded state; null if it passes. */
     abstract @Nullable Stall stall();
 
-    /** Runs the progress check of the loaded state, and reports its result. */
+    /** Checks that the loaded state can make progress, so is no deadlock, and reports the result to the sink. */
     final void checkProgress(Sink sink) {
         sink.count(CoverageCounters.PROGRESS_SEARCHED);
         Stall stall = stall();
@@ -108,7 +123,7 @@ abstract class MachineExpander implements Expander {
     /** Encodes a successor of the loaded state into {@link #bits}. */
     final void encode(Machine after) {
         bits.clear();
-        if (head == 1) {
+        if (depthWords == 1) {
             bits.put(depth + 1, Bits.WORD);
         }
         encoder.put(after);
@@ -119,16 +134,16 @@ abstract class MachineExpander implements Expander {
         encode(after);
         long[] words = bits.array();
         int length = bits.words();
-        print.of(words, head, length - head);
-        if (canon == null) {
-            sink.next(action, print.hi(), print.lo(), words, 0, length);
+        fingerprint.of(words, depthWords, length - depthWords);
+        if (canonicalizer == null) {
+            sink.next(action, fingerprint.hi(), fingerprint.lo(), words, 0, length);
             return;
         }
-        if (!judged.has(print)) {
-            Bits code = canon.code(null);
+        if (!checkedStates.has(fingerprint)) {
+            Bits code = canonicalizer.code(null);
             key.of(code.array(), 0, code.words());
-            judged.add(print, key.hi(), key.lo());
+            checkedStates.add(fingerprint, key.hi(), key.lo());
         }
-        sink.next(action, judged.hi(), judged.lo(), words, 0, length);
+        sink.next(action, checkedStates.hi(), checkedStates.lo(), words, 0, length);
     }
 }

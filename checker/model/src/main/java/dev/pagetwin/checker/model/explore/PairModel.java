@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Adapts a {@link Question} to the search engine. A state is the specification's state plus the implementation's, if
- * any.
+ * Presents a {@link Question}, the parameters of a search, to the search engine as a {@link Model}. A state is that of
+ * the specification, paired with that of the implementation if the question names a design. {@link SpecExpander} or
+ * {@link PairExpander} computes the successors.
  */
 public final class PairModel implements Model {
     /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
@@ -21,7 +22,7 @@ public final class PairModel implements Model {
             (int) Math.min(1 << 26, Long.highestOneBit(Runtime.getRuntime().maxMemory() / 16 / 32));
 
     private final Question question;
-    private final ActionTable moves;
+    private final ActionTable actionTable;
     private final List<String> actions;
     private final List<String> counters;
     private final CheckedStateCache checkedStates;
@@ -41,11 +42,11 @@ public final class PairModel implements Model {
     PairModel(Question question, int capacity) {
         this.checkedStates = new CheckedStateCache(capacity);
         this.question = question;
-        this.moves = new ActionTable(question.preset());
-        this.actions = moves.names();
+        this.actionTable = new ActionTable(question.preset());
+        this.actions = actionTable.names();
         Design design = question.design();
         this.storedIds = question.symmetry() && design != null && design.declaresSymmetry()
-                ? DeclaredSymmetry.storedIds(question, design, moves)
+                ? DeclaredSymmetry.storedIds(question, design, actionTable)
                 : null;
         this.counters = Stream.concat(CoverageCounters.NAMES.stream(), question.sometimes().stream())
                 .toList();
@@ -56,7 +57,7 @@ public final class PairModel implements Model {
         Design design = question.design();
         String sides = design == null ? "specification" : "specification and " + design.name();
         String depth = question.depth() == Question.ANY ? "" : ", " + question.depth() + " steps";
-        return question.preset().name() + " " + question.preset().bounds() + ", " + moves.size() + " operations, "
+        return question.preset().name() + " " + question.preset().bounds() + ", " + actionTable.size() + " operations, "
                 + sides + ", symmetry " + (question.symmetry() ? "on" : "off") + depth;
     }
 
@@ -92,13 +93,13 @@ public final class PairModel implements Model {
 
     private MachineExpander newExpander() {
         return question.design() == null
-                ? new SpecExpander(question, moves, checkedStates.forAnotherWorker())
-                : new PairExpander(question, moves, question.design(), storedIds, checkedStates.forAnotherWorker());
+                ? new SpecExpander(question, actionTable, checkedStates.forAnotherWorker())
+                : new PairExpander(question, actionTable, question.design(), storedIds, checkedStates.forAnotherWorker());
     }
 
     /** The operation that an action stands for. */
     public Op op(int action) {
-        return moves.op(action);
+        return actionTable.op(action);
     }
 
     /** The operations of a trace, with their races and failing allocations. */

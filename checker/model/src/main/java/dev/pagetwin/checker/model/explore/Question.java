@@ -9,19 +9,21 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The parameters of an exhaustive search.
+ * The parameters of an exhaustive search: what to explore, how to compare, and when to stop. {@link Exploration} runs
+ * it.
  *
- * @param preset the bounds and the enabled operations
+ * @param preset the size of the machine and the enabled operations
  * @param design the implementation to compare with the specification, or null for the specification alone
- * @param compare {@link Compare#STATE} or {@link Compare#REFINEMENT}, which both check progress too; {@link
- *     Compare#PROGRESS} does so in each state on its own, and so finds the nearest one that stalls
+ * @param compare how the design is judged. {@link Compare#STATE} and {@link Compare#REFINEMENT} both check progress
+ *     too. {@link Compare#PROGRESS} checks it directly in every state, and so finds the nearest state that stalls
  * @param symmetry whether to merge states that differ only in the numbering of ids; sound only if the design does not
  *     depend on that numbering
  * @param depth the maximum number of steps, or {@link #ANY}
  * @param maxStates the number of states beyond which no further level is expanded
- * @param wanted selects the divergences that end the search; other divergences only prune their branch
- * @param trustsSpecification whether to skip the invariants for as long as the design is exactly in the specification's
- *     states, where they would judge only the specification. Their preconditions are then not counted
+ * @param wanted selects the failures that end the search; the search ignores other failures, and does not go past them
+ * @param trustsSpecification whether to save time by skipping the invariants for as long as the design stays exactly in
+ *     the specification's states, where they would only judge the specification. Their preconditions are then not
+ *     counted
  */
 public record Question(
         Preset preset,
@@ -41,21 +43,21 @@ public record Question(
      * alike.
      */
     public static Question all(Preset preset, @Nullable Design design, boolean symmetry) {
-        boolean folds = design != null && preset.bounds().cont() > 0;
+        boolean usesContpte = design != null && preset.bounds().cont() > 0;
         boolean pagesAlike = (design == null || design.treatsPagesOfBlockAlike()) && !namesFrames(preset);
-        boolean stores = !preset.bounds().regions().isEmpty() && !pagesAlike;
+        boolean framesMatterForTagStorage = !preset.bounds().regions().isEmpty() && !pagesAlike;
         return new Question(
                 preset,
                 design,
                 Compare.STATE,
-                symmetry && !folds && !stores,
+                symmetry && !usesContpte && !framesMatterForTagStorage,
                 ANY,
                 Long.MAX_VALUE,
                 divergence -> true,
                 /* trustsSpecification= */ false);
     }
 
-    /** Whether the preset disables an operation for some frames, as in {@code fault page=p1}. */
+    /** Whether the preset disables an operation for particular frames, with an entry such as {@code fault page=p1}. */
     private static boolean namesFrames(Preset preset) {
         return preset.frozen().stream().anyMatch(entry -> entry.matches(".*=p\\d+"));
     }

@@ -13,12 +13,16 @@ import dev.pagetwin.spec.op.SavesTags;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Expands states of the specification alone. */
+/**
+ * Expands states of the specification alone, without an implementation. In each state it takes every operation that the
+ * specification allows, checks the invariants of that step, and emits the successor. It also counts the rejected
+ * operations, and checks progress where {@link Descent} does not prove it.
+ */
 final class SpecExpander extends MachineExpander {
     private final LivenessCheck<Machine> liveness;
 
-    SpecExpander(Question question, ActionTable moves, CheckedStateCache judged) {
-        super(question, moves, judged);
+    SpecExpander(Question question, ActionTable actionTable, CheckedStateCache checkedStates) {
+        super(question, actionTable, checkedStates);
         this.liveness = LivenessCheck.ofSpecification(question.preset().bounds());
     }
 
@@ -30,28 +34,29 @@ final class SpecExpander extends MachineExpander {
 
     @Override
     public void initial(Sink sink) {
+        // The initial state is emitted like a successor, at depth + 1.
         depth = -1;
         emitSpecification(0, Machine.boot(question.preset().bounds()), sink);
     }
 
     @Override
     public void expand(Sink sink) {
-        coverageCounts.count(machine, sink);
+        coverage.count(machine, sink);
         if (depth == question.depth()) {
             sink.count(CoverageCounters.CUT);
             return;
         }
         descent.begin(machine, sink);
         boolean stuck = true;
-        for (int i = 0; i < moves.size(); i++) {
-            Rejection rejection = moves.op(i).guard(machine);
+        for (int action = 0; action < actionTable.size(); action++) {
+            Rejection rejection = actionTable.op(action).guard(machine);
             if (rejection == null) {
-                Machine after = take(i, sink);
-                takeWithLaterFailures(i, sink);
-                descent.see(machine, i, after);
-                stuck = stuck && (after == machine || moves.onlyObserves(i) || after.equals(machine));
+                Machine after = take(action, sink);
+                takeWithLaterFailures(action, sink);
+                descent.see(machine, action, after);
+                stuck = stuck && (after == machine || actionTable.onlyObserves(action) || after.equals(machine));
             } else {
-                sink.count(CoverageCounters.rejection(moves.kind(i), rejection));
+                sink.count(CoverageCounters.rejection(actionTable.kind(action), rejection));
             }
         }
         if (!descent.isFound()) {
@@ -66,7 +71,7 @@ final class SpecExpander extends MachineExpander {
     private Machine take(int action, Sink sink) {
         Op op = currentStep(action);
         TakenStep step = new TakenStep(machine, op, op.step(machine));
-        List<String> broken = coverageCounts.judgeStep(step, sink);
+        List<String> broken = coverage.judgeStep(step, sink);
         if (broken.isEmpty()) {
             emitSpecification(action, step.after(), sink);
         } else {
@@ -75,7 +80,10 @@ final class SpecExpander extends MachineExpander {
         return step.after();
     }
 
-    /** Linux gives up at the first failure, so it does not matter whether that lasts. */
+    /**
+     * If the action saves tags with an injected failure, takes it again with the second, third and each later
+     * allocation as the first to fail. Linux gives up at the first failure, so the allocations after it do not matter.
+     */
     private void takeWithLaterFailures(int action, Sink sink) {
         SavesTags save = failingSave(action);
         for (int nth = 2; save != null; nth++) {

@@ -8,14 +8,16 @@ import dev.pagetwin.spec.op.Op;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Takes each transition of the full specification, and asks whether a core explains it. The invariants of the full
- * specification are not checked, and no implementation runs.
+ * The expander of a {@link TieModel} that checks the full specification against a core, a small specification of one
+ * subject. It takes each transition of the full specification, maps the states before and after to states of the core,
+ * and asks its subclass whether steps of the core lead from one to the other. The invariants of the full specification
+ * are not checked, and no implementation runs.
  *
  * @param <S> the core
  */
 abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     SpecTieExpander(TieModel model) {
-        super(model.question, model.moves, model.cache.forAnotherWorker());
+        super(model.question, model.actionTable, model.cache.forAnotherWorker());
     }
 
     /** The abstraction function: the core's view of a machine. */
@@ -42,10 +44,10 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
     @Override
     public final void expand(Sink sink) {
         S before = coreOf(machine);
-        for (int action = 0; action < moves.size(); action++) {
+        for (int action = 0; action < actionTable.size(); action++) {
             TakenStep step;
             try {
-                step = take(moves.op(action));
+                step = take(actionTable.op(action));
             } catch (RuntimeException e) {
                 sink.broken(action, "throws " + e);
                 continue;
@@ -62,6 +64,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
         }
     }
 
+    /** Takes an operation in the loaded state; returns null if the specification rejects it. */
     private @Nullable TakenStep take(Op op) {
         return op.guard(machine) == null ? new TakenStep(machine, op, op.step(machine)) : null;
     }

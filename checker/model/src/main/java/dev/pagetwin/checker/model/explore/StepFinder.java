@@ -10,8 +10,9 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the race or the failing allocation of a transition. The engine records only its action, which all variants of a
- * step share.
+ * Turns a trace of the search engine into operations that can be replayed. The engine records only the action of each
+ * step, but one action has variants: with a race, or with a failing allocation. To find the variant, this sink has the
+ * state before the step expanded again, and watches for the transition that leads to the recorded state.
  */
 final class StepFinder implements Sink {
     private final MachineExpander expander;
@@ -23,7 +24,10 @@ final class StepFinder implements Sink {
         this.wanted = wanted;
     }
 
-    /** The steps of a trace. One that does not repeat is given as its action, and the replay then says so. */
+    /**
+     * The operations of a trace. If a step's state is not reached again, the action's plain operation stands in for it,
+     * and the later replay reports that the failure does not repeat.
+     */
     static List<Op> stepsOf(ShortestTrace trace, MachineExpander expander) {
         List<Op> ops = new ArrayList<>();
         long[] state = trace.initial();
@@ -48,6 +52,7 @@ final class StepFinder implements Sink {
 
     @Override
     public void broken(int action, String property) {
+        // A trace records a violating transition with an empty state.
         next(action, 0, 0, new long[0], 0, 0);
     }
 

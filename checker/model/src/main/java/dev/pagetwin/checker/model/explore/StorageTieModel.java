@@ -13,12 +13,13 @@ import dev.pagetwin.spec.preset.Preset;
 import java.util.List;
 
 /**
- * Ties {@link DynamicTagStorage} to the full specification: core steps lead from the view of each state to the view of
+ * Checks that the full specification refines {@link DynamicTagStorage}, the core (small specification) of dynamic tag
+ * storage. Each state is mapped to a state of the core, and steps of the core must lead from there to the core state of
  * each successor.
  *
- * <p>No table says which steps an operation may take. So the tie shows that a transition is safe, and not that it does
- * what was asked. The core has no values of tags, so the tie does not show a lost tag. {@link StorageStates} says what
- * else it does not see. No implementation runs: {@code explore} compares that with the full specification.
+ * <p>Any operation may take any core steps. So the check shows that a transition is safe, but not that it does what was
+ * asked. The core has no tag values, so the check does not find a lost tag; {@link StorageStates} says what else it
+ * cannot see. No implementation runs: {@code explore} compares that with the full specification.
  */
 public final class StorageTieModel extends TieModel {
     private static final List<String> STEPS = CoreStep.namesOf(DynamicTagStorage.class);

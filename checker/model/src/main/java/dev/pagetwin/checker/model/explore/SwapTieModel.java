@@ -16,9 +16,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Ties {@link TaggedSwap} to the full specification: each transition is a row of the {@link SwapTable}. */
+/**
+ * Checks that the full specification refines {@link TaggedSwap}, the core (small specification) of tagged swap. For
+ * each transition, a {@link SwapExplainer} must find a sequence of core steps that has the same effect, among those
+ * that the {@link SwapTable} lists for the operation. An operation that fails must leave the core's state unchanged.
+ */
 public final class SwapTieModel extends TieModel {
+    /** The explainer of each action. */
     private final List<SwapExplainer> explainers;
+
     private final List<String> counters = new ArrayList<>();
 
     /** For each action, the counter of its first sequence of core steps. Those of its other sequences follow. */
@@ -27,7 +33,7 @@ public final class SwapTieModel extends TieModel {
     /** @throws IllegalArgumentException unless the {@link SwapTable} covers the preset */
     public SwapTieModel(Preset preset) {
         super(Question.all(preset, null, /* symmetry= */ true), TaggedSwap.class, SwapTable.covers(preset));
-        List<Op> ops = IntStream.range(0, moves.size()).mapToObj(moves::op).toList();
+        List<Op> ops = IntStream.range(0, actionTable.size()).mapToObj(actionTable::op).toList();
         this.explainers = SwapExplainer.of(ops, preset.bounds());
         for (Op op : ops) {
             String operation = Ops.kindOf(op).name();

@@ -9,8 +9,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The running code in one preset, as a model whose only properties are that the steps of a core explain each
- * transition, and that each state keeps the invariants of that core. Its counters say which core steps were taken.
+ * A search model that checks that the full code refines a <em>core</em>: a small specification of one subject, such as
+ * tagged swap. Such a check is called a <em>tie</em>, because it ties the core to the code that really runs.
+ *
+ * <p>The search visits every state of one preset, and requires two things: steps of the core explain each transition,
+ * and each state keeps the invariants of the core. The model's counters say which steps of the core were taken.
  */
 public abstract class TieModel implements Model {
     static final String LEAVES_THE_CORE = "does not follow the core";
@@ -18,7 +21,7 @@ public abstract class TieModel implements Model {
     private static final int CACHED_STATES = 1 << 18;
 
     final Question question;
-    final ActionTable moves;
+    final ActionTable actionTable;
     final CheckedStateCache cache = new CheckedStateCache(CACHED_STATES);
 
     /** @throws IllegalArgumentException if the tie does not cover the preset */
@@ -28,12 +31,12 @@ public abstract class TieModel implements Model {
                     + question.preset().name());
         }
         this.question = question;
-        this.moves = new ActionTable(question.preset());
+        this.actionTable = new ActionTable(question.preset());
     }
 
     @Override
     public final List<String> actions() {
-        return moves.names();
+        return actionTable.names();
     }
 
     @Override

@@ -15,19 +15,26 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Handles a fault on a PTE whose page needs tag storage ({@code do_fault_on_access}). Migrates data out of the required
- * tag blocks; if that fails, migrates the faulting page instead.
+ * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code do_fault_on_access}), as a
+ * sequence of model operations. Tag storage is reserved in blocks, and a block may hold data pages while it is idle.
+ *
+ * <ol>
+ *   <li>If the page has its tag storage, the PTE is made accessible.
+ *   <li>Otherwise each block that the page needs is claimed: its data pages are migrated away, and it is taken for
+ *       tags.
+ *   <li>If a block stays busy, or the page's frame cannot be tagged at all, the faulting page is migrated instead.
+ * </ol>
  */
 class FaultHandler {
     private final PolicyTwin twin;
-    private final Frames frames;
+    private final Frames targets;
     private int moved;
     private int tries;
 
-    /** @param frames chooses migration targets */
-    public FaultHandler(PolicyTwin twin, Frames frames) {
+    /** @param targets chooses migration targets */
+    public FaultHandler(PolicyTwin twin, Frames targets) {
         this.twin = twin;
-        this.frames = frames;
+        this.targets = targets;
     }
 
     /** Chooses migration targets. */
@@ -80,7 +87,7 @@ class FaultHandler {
         twin.must(new Storage.Reserve(mm, va));
         Result last = Result.OK;
         while (twin.machine().mm(mm).call() instanceof Reserving call) {
-            last = claimed(mm, call);
+            last = claimNextBlock(mm, call);
         }
         if (last instanceof Result.Ok) {
             twin.must(new Storage.Map(mm, va));
@@ -89,11 +96,12 @@ class FaultHandler {
         return afterFailedClaim(last, mm, va, page);
     }
 
-    private Result claimed(MmId mm, Reserving call) {
+    /** Makes one attempt to empty and claim the block that the reservation needs next. */
+    private Result claimNextBlock(MmId mm, Reserving call) {
         tries = Math.max(tries, call.tries() + 1);
-        Storage.Why why = injectedFailure(call);
-        if (why == Storage.Why.SIGNAL || why == Storage.Why.NOMEM) {
-            return twin.step(new Storage.Fail(mm, why));
+        Storage.Why cause = injectedFailure(call);
+        if (cause == Storage.Why.SIGNAL || cause == Storage.Why.NOMEM) {
+            return twin.step(new Storage.Fail(mm, cause));
         }
         for (Pfn frame : twin.machine().frames(call.next())) {
             if (!twin.machine().free(frame)) {
@@ -108,8 +116,8 @@ class FaultHandler {
     }
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
-    private End afterFailedClaim(Result why, MmId mm, Va va, Pfn page) {
-        if (!why.equals(new Result.Failed(Errno.EBUSY))) {
+    private End afterFailedClaim(Result cause, MmId mm, Va va, Pfn page) {
+        if (!cause.equals(new Result.Failed(Errno.EBUSY))) {
             return End.SIGNAL;
         }
         return migrateFaultingPage(mm, va, page);
@@ -120,30 +128,32 @@ class FaultHandler {
         return move(page, /* tagged= */ true) ? End.MOVED : End.SIGNAL;
     }
 
-    /** Tries to isolate and migrate a page. Returns whether it moved. */
+    /** Tries to isolate a page and migrate it out of its frame. Returns whether it moved. */
     public boolean leave(Pfn page) {
         return twin.step(new Migrate.Isolate(page)) instanceof Result.Ok && move(page, /* tagged= */ false);
     }
 
-    /** The rest of {@code migrate_pages} for a page that is isolated. */
+    /**
+     * Migrates an isolated page as {@code migrate_pages} does: unmaps, copies and remaps it. Returns whether it moved.
+     */
     private boolean move(Pfn page, boolean tagged) {
-        List<Place> places = places(page);
-        List<Place> taken = new ArrayList<>();
-        for (Place place : places) {
-            if (!(twin.step(new Migrate.Unmap(place.mm(), place.va())) instanceof Result.Ok)) {
+        List<Mapping> mappings = mappingsOf(page);
+        List<Mapping> unmapped = new ArrayList<>();
+        for (Mapping mapping : mappings) {
+            if (!(twin.step(new Migrate.Unmap(mapping.mm(), mapping.va())) instanceof Result.Ok)) {
                 break;
             }
-            taken.add(place);
+            unmapped.add(mapping);
         }
-        boolean done = taken.size() == places.size() && tryCopy(page, tagged || needsTagStorage(page));
-        taken.forEach(place -> twin.must(new Migrate.Remap(place.mm(), place.va())));
+        boolean done = unmapped.size() == mappings.size() && tryCopy(page, tagged || needsTagStorage(page));
+        unmapped.forEach(mapping -> twin.must(new Migrate.Remap(mapping.mm(), mapping.va())));
         twin.must(new Migrate.Finish(page));
         moved += done ? 1 : 0;
         return done;
     }
 
     private boolean tryCopy(Pfn page, boolean tagged) {
-        Pfn to = frames.target(tagged);
+        Pfn to = targets.target(tagged);
         if (!(twin.step(new Migrate.Copy(page, to)) instanceof Result.Ok)) {
             return false;
         }
@@ -161,18 +171,19 @@ class FaultHandler {
                 .anyMatch(frame -> m.page(frame).tagged() || m.page(frame).reserved());
     }
 
-    private record Place(MmId mm, Va va) {}
+    private record Mapping(MmId mm, Va va) {}
 
-    private List<Place> places(Pfn page) {
-        List<Place> places = new ArrayList<>();
+    /** The PTEs of all processes that map a page of this folio. */
+    private List<Mapping> mappingsOf(Pfn page) {
+        List<Mapping> mappings = new ArrayList<>();
         List<Pfn> pages = twin.machine().pagesOf(page);
         twin.machine()
                 .mms()
                 .forEach((mm, space) -> space.ptes().forEach((va, pte) -> {
                     if (pte instanceof Pte.Present entry && pages.contains(entry.page())) {
-                        places.add(new Place(mm, va));
+                        mappings.add(new Mapping(mm, va));
                     }
                 }));
-        return places;
+        return mappings;
     }
 }

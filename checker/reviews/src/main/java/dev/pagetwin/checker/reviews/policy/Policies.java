@@ -6,15 +6,20 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The allocation policies proposed for reusing idle MTE tag storage as data pages, in order of discussion. */
+/**
+ * The page allocation policies that were proposed for dynamic tag storage, in the order of the discussion. With dynamic
+ * tag storage, the memory reserved for MTE tags may hold data pages while no tags need it. Such a page cannot be tagged
+ * itself, and must be migrated away when its <em>block</em> of tag storage is needed for tags. The policies differ in
+ * which free list holds the tag storage, and in when an allocation takes from it.
+ */
 final class Policies {
     /** Policy factories. Each model instance needs its own policy. */
     public static final List<Supplier<Policy>> ALL = List.of(
             FreeLists::new,
             () -> new Zone("zone", "a separate zone, preferred for untagged allocations"),
             () -> new Node("numa", "a CPU-less node, the last fallback for any allocation"),
-            () -> new Last("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
-            () -> new Mixed("cma-separate", "CMA, and no tagged page in any CMA") {
+            () -> new LastResort("migrate-type", "a separate migratetype, the last fallback for untagged allocations"),
+            () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice choose(boolean tagged) {
                     return tagged ? first(frame -> true, ordinary()) : super.choose(false);
@@ -25,15 +30,15 @@ final class Policies {
                     return new FreeList[] {ordinary()};
                 }
             },
-            () -> new Mixed("cma-shared", "CMA, with separate free lists of ordinary CMA for tagged pages"),
+            () -> new InCma("cma-shared", "CMA, with separate free lists of ordinary CMA for tagged pages"),
             () -> new PutBack("cma-put-back", "CMA; a frame that cannot be tagged goes to the end of the list"),
-            () -> new Mixed("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE") {
+            () -> new InCma("first-mte", "CMA, all reserved for tags while any VMA is PROT_MTE") {
                 @Override
                 public Claim claim() {
                     return Claim.WHEN_TAGGED;
                 }
             },
-            () -> new Last("carved-out", "no data in tag storage ever") {
+            () -> new LastResort("carved-out", "no data in tag storage ever") {
                 @Override
                 public Claim claim() {
                     return Claim.ALWAYS;
@@ -59,26 +64,34 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return tagged ? forTags(frame -> true) : forData();
+            return tagged ? chooseTagged(frame -> true) : chooseUntagged();
         }
 
-        private Choice forTags(Test test) {
-            Choice own = first(frame -> test.fits(frame) && holdsTags(block(frame)), ordinary(), cma());
-            Choice whole = own.refused()
-                    ? first(frame -> test.fits(frame) && isEntirelyFree(block(frame)), ordinary(), cma())
-                    : own;
-            Choice empty =
-                    whole.refused() ? first(frame -> test.fits(frame) && ready(frame), ordinary(), cma()) : whole;
-            return empty.refused() ? first(test, ordinary(), cma()) : empty;
+        /**
+         * Prefers a frame whose block already holds tags, then one whose block is entirely free, then one whose block
+         * needs no migration, and then any frame that passes the test.
+         */
+        private Choice chooseTagged(Test test) {
+            Choice choice = first(frame -> test.fits(frame) && holdsTags(block(frame)), ordinary(), cma());
+            if (choice.refused()) {
+                choice = first(frame -> test.fits(frame) && isEntirelyFree(block(frame)), ordinary(), cma());
+            }
+            if (choice.refused()) {
+                choice = first(frame -> test.fits(frame) && ready(frame), ordinary(), cma());
+            }
+            return choice.refused() ? first(test, ordinary(), cma()) : choice;
         }
 
-        private Choice forData() {
+        /** Prefers a frame whose block is already in use for untagged pages only. */
+        private Choice chooseUntagged() {
             FreeList[] lists = {storage(), ordinary(), cma()};
             Choice own = first(frame -> !holdsTags(block(frame)) && !isEntirelyFree(block(frame)), lists);
-            // Any tag storage still available belongs to a whole block, so it already precedes the other kind.
+            // Otherwise take any frame. Tag storage comes first, and what is left of it belongs to entirely free
+            // blocks.
             return own.refused() ? first(frame -> true, lists) : own;
         }
 
+        /** Whether the block's own frames and all data frames that it covers are free. */
         private boolean isEntirelyFree(@PfnNo int block) {
             for (int i = 0; i < frames(); i++) {
                 if (block(Ids.pfn(i)) == block && !free(Ids.pfn(i))) {
@@ -90,14 +103,14 @@ final class Policies {
 
         @Override
         public Choice target(boolean tagged) {
-            Choice ready = tagged ? forTags(this::ready) : new Choice(Ids.NO_PFN, 0);
+            Choice ready = tagged ? chooseTagged(this::ready) : Choice.REFUSED;
             return ready.refused() ? super.target(tagged) : ready;
         }
     }
 
     /** Keeps tag storage on its own list: the last fallback for untagged allocations, never used for tagged ones. */
-    private static class Last extends Policy {
-        Last(String name, String description) {
+    private static class LastResort extends Policy {
+        LastResort(String name, String description) {
             super(name, description);
         }
 
@@ -114,20 +127,20 @@ final class Policies {
     }
 
     /** Prefers tag storage for data, as movable allocations prefer the highest zone. */
-    private static final class Zone extends Last {
+    private static final class Zone extends LastResort {
         Zone(String name, String description) {
             super(name, description);
         }
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice zone = tagged ? new Choice(Ids.NO_PFN, 0) : first(frame -> true, storage());
+            Choice zone = tagged ? Choice.REFUSED : first(frame -> true, storage());
             return zone.refused() ? super.choose(tagged) : zone;
         }
     }
 
     /** NUMA distance is only a preference, so tagged allocations also fall back to tag storage. */
-    private static final class Node extends Last {
+    private static final class Node extends LastResort {
         Node(String name, String description) {
             super(name, description);
         }
@@ -144,8 +157,8 @@ final class Policies {
     }
 
     /** Puts tag storage in CMA. Tagged allocations skip it. */
-    private static class Mixed extends Policy {
-        Mixed(String name, String description) {
+    private static class InCma extends Policy {
+        InCma(String name, String description) {
             super(name, description);
         }
 
@@ -160,25 +173,26 @@ final class Policies {
         }
     }
 
-    /** Like {@link Mixed}, but recognises tag storage only frame by frame, at the head of the free list. */
-    private static final class PutBack extends Mixed {
+    /** Like {@link InCma}, but recognises tag storage only frame by frame, at the head of the free list. */
+    private static final class PutBack extends InCma {
         PutBack(String name, String description) {
             super(name, description);
         }
 
         @Override
         public Choice choose(boolean tagged) {
-            return tagged ? searched() : super.choose(false);
+            return tagged ? rotateToTaggableFrame() : super.choose(false);
         }
 
-        private Choice searched() {
+        /** Moves frames from the head of each list to its tail, until the head is a frame that can be tagged. */
+        private Choice rotateToTaggableFrame() {
             int framesScanned = 0;
             for (FreeList list : balanced()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
-                    boolean seen = available(frame);
-                    framesScanned += seen ? 1 : 0;
-                    if (seen && !isStorage(frame)) {
+                    boolean isAvailable = available(frame);
+                    framesScanned += isAvailable ? 1 : 0;
+                    if (isAvailable && !isStorage(frame)) {
                         return new Choice(frame, framesScanned);
                     }
                     list.remove(frame);

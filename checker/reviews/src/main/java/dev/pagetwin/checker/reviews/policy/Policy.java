@@ -9,22 +9,31 @@ import dev.pagetwin.spec.id.PfnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * An allocation policy for movable order-0 pages ({@code get_page_from_freelist}). The last quarter of the data frames
- * is ordinary CMA. As in {@code __rmqueue}, CMA is tried first when it holds more than half of the free pages, and is
- * the fallback otherwise.
+ * Decides which free frame an allocation gets, as {@code get_page_from_freelist} does for movable order-0 pages. The
+ * subclasses in {@link Policies} are the proposals for dynamic tag storage, where the memory reserved for MTE tags may
+ * hold data pages while it is idle.
+ *
+ * <p>This base class keeps three free lists up to date by hooking the model kernel's page allocator: ordinary memory,
+ * CMA, and tag storage. The last quarter of the data frames is ordinary CMA. As in {@code __rmqueue}, CMA is tried
+ * first when it holds more than half of the free pages, and is the fallback otherwise.
+ *
+ * <p>A <em>block</em> is the unit in which tag storage is reserved, and is named by its first frame. An instance serves
+ * one kernel.
  */
 abstract class Policy {
     private final String name;
     private final String description;
+
+    /** The model kernel, once it has booted with {@link #paths}. */
     private @Nullable Core kernel;
 
-    /** Every free frame that is not tag storage nor ordinary CMA. */
+    /** The free frames that are neither tag storage nor CMA. */
     private FreeList ordinary = new FreeList(0);
 
-    /** Every free frame of ordinary CMA; with tag storage among it, if the policy does not keep it apart. */
+    /** The free frames of ordinary CMA, and those of tag storage unless the policy {@link #keepsSeparate} them. */
     private FreeList cma = new FreeList(0);
 
-    /** Every free frame of tag storage, if the policy keeps it apart. */
+    /** The free frames of tag storage, if the policy {@link #keepsSeparate} them. */
     private FreeList storage = new FreeList(0);
 
     protected Policy(String name, String description) {
@@ -39,6 +48,9 @@ abstract class Policy {
      * @param looked the number of free frames scanned
      */
     public record Choice(@PfnNo int frame, int looked) {
+        /** A failed allocation that has scanned no frame. */
+        static final Choice REFUSED = new Choice(Ids.NO_PFN, 0);
+        
         /** Whether the allocation failed. */
         public boolean refused() {
             return frame == Ids.NO_PFN;
@@ -67,37 +79,38 @@ abstract class Policy {
     /** Whether tag storage has a free list of its own. */
     protected abstract boolean keepsSeparate();
 
-    /** The frame for an allocation. */
+    /** Chooses the frame for a page, without allocating it. {@code tagged} says whether its VMA is PROT_MTE. */
     public abstract Choice choose(boolean tagged);
 
     /** The reference implementation's mm paths, with the page allocator hooked to update this policy's free lists. */
     public Paths paths() {
         return Paths.REFERENCE.with(PageAlloc.class, k -> {
             kernel = k;
-            return new Watched(k);
+            return new TrackingAllocator(k);
         });
     }
 
-    private final class Watched extends PageAlloc {
-        private boolean started;
+    /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
+    private final class TrackingAllocator extends PageAlloc {
+        private boolean listsFilled;
 
-        Watched(Core k) {
+        TrackingAllocator(Core k) {
             super(k);
         }
 
         @Override
         public void alloc(@PfnNo int pfn, int order, boolean zero, boolean tagged, boolean zeroTags) {
             super.alloc(pfn, order, zero, tagged, zeroTags);
-            if (started) {
-                list(pfn).remove(pfn);
+            if (listsFilled) {
+                listFor(pfn).remove(pfn);
             }
         }
 
         @Override
         public void free(@PfnNo int pfn) {
             super.free(pfn);
-            if (started) {
-                list(pfn).addFirst(pfn);
+            if (listsFilled) {
+                listFor(pfn).addFirst(pfn);
             }
         }
 
@@ -109,37 +122,41 @@ abstract class Policy {
 
     // ---- the lists
 
-    /** Returns the model, filling the free lists on first use. */
-    private Core k() {
+    /**
+     * Returns the kernel. The first call fills the free lists, which cannot be done while the kernel is still booting.
+     */
+    private Core attachedKernel() {
         Core k = kernel;
         if (k == null) {
             throw new IllegalStateException("the policy is not attached to a kernel");
         }
-        if (k.pages instanceof Watched watched && !watched.started) {
+        if (k.pages instanceof TrackingAllocator allocator && !allocator.listsFilled) {
             int frames = k.geometry.frames();
             ordinary = new FreeList(frames);
             cma = new FreeList(frames);
             storage = new FreeList(frames);
             for (int i = 0; i < frames; i++) {
                 if (k.frames.isFree(Ids.pfn(i))) {
-                    begin(Ids.pfn(i));
+                    addAtBoot(Ids.pfn(i));
                 }
             }
-            watched.started = true;
+            allocator.listsFilled = true;
         }
         return k;
     }
 
-    /** Tag storage goes to the head of the CMA list, because it was released to CMA last. */
-    private void begin(@PfnNo int frame) {
+    /**
+     * Puts a free frame on its list. Tag storage goes to the head of the CMA list, because it was released to CMA last.
+     */
+    private void addAtBoot(@PfnNo int frame) {
         if (isStorage(frame) && !keepsSeparate()) {
             cma.addFirst(frame);
         } else {
-            list(frame).addLast(frame);
+            listFor(frame).addLast(frame);
         }
     }
 
-    private FreeList list(@PfnNo int frame) {
+    private FreeList listFor(@PfnNo int frame) {
         if (isStorage(frame)) {
             return keepsSeparate() ? storage : cma;
         }
@@ -155,7 +172,7 @@ abstract class Policy {
         return kernel != null && cmaStart(kernel) <= frame;
     }
 
-    /** The data frames are the first of the machine, and its tag storage follows. */
+    /** The first frame of ordinary CMA. The data frames come first in the machine, and the tag storage follows them. */
     private static int cmaStart(Core k) {
         int data = k.geometry.regions().stream()
                 .mapToInt(region -> region.memPages())
@@ -165,23 +182,23 @@ abstract class Policy {
 
     /** The free list of ordinary memory. */
     protected final FreeList ordinary() {
-        k();
+        attachedKernel();
         return ordinary;
     }
 
     protected final FreeList cma() {
-        k();
+        attachedKernel();
         return cma;
     }
 
     protected final FreeList storage() {
-        k();
+        attachedKernel();
         return storage;
     }
 
     /** Whether a listed frame can be allocated: it neither holds tags nor is being claimed for them. */
     protected final boolean available(@PfnNo int frame) {
-        return !k().pages.unavailableForData(frame);
+        return !attachedKernel().pages.unavailableForData(frame);
     }
 
     // ---- choosing
@@ -201,21 +218,21 @@ abstract class Policy {
                 }
             }
         }
-        return new Choice(Ids.NO_PFN, 0);
+        return Choice.REFUSED;
     }
 
     /** Ordinary memory and CMA, in the order in which they are tried. */
     protected final FreeList[] balanced() {
-        boolean cmaFirst = count(cma()) > count(ordinary());
+        boolean cmaFirst = countAvailable(cma()) > countAvailable(ordinary());
         return cmaFirst ? new FreeList[] {cma(), ordinary()} : new FreeList[] {ordinary(), cma()};
     }
 
-    private int count(FreeList list) {
-        int n = 0;
+    private int countAvailable(FreeList list) {
+        int count = 0;
         for (int i = 0; i < list.size(); i++) {
-            n += available(Ids.pfn(list.at(i))) ? 1 : 0;
+            count += available(Ids.pfn(list.at(i))) ? 1 : 0;
         }
-        return n;
+        return count;
     }
 
     // ---- migration targets
@@ -229,8 +246,8 @@ abstract class Policy {
             Choice ready = first(this::ready, taggable());
             return ready.refused() ? choose(true) : ready;
         }
-        Choice out = first(frame -> !isStorage(frame), balanced());
-        return out.refused() ? first(frame -> true, storage(), cma()) : out;
+        Choice outsideStorage = first(frame -> !isStorage(frame), balanced());
+        return outsideStorage.refused() ? first(frame -> true, storage(), cma()) : outsideStorage;
     }
 
     /** The free lists for tagged allocations. */
@@ -238,32 +255,32 @@ abstract class Policy {
         return balanced();
     }
 
-    /** Whether the frame's tag storage is available without waiting. */
+    /** Whether a page in this frame can be tagged without migration: its block holds tags already, or holds no data. */
     protected final boolean ready(@PfnNo int frame) {
         if (isStorage(frame)) {
             return false;
         }
-        @PfnNo int block = k().storage.nextBlock(frame, Ids.NO_PFN);
-        return holdsTags(block) || k().storage.empty(block);
+        @PfnNo int block = attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
+        return holdsTags(block) || attachedKernel().storage.empty(block);
     }
 
     /** The tag block that covers a data frame, or that contains a tag storage frame. */
     protected final @PfnNo int block(@PfnNo int frame) {
-        return isStorage(frame) ? k().storage.blockAround(frame) : k().storage.nextBlock(frame, Ids.NO_PFN);
+        return isStorage(frame) ? attachedKernel().storage.blockAround(frame) : attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
     }
 
     /** Whether the block is in use for tags. */
     protected final boolean holdsTags(@PfnNo int block) {
-        return k().storage.users(block) > 0;
+        return attachedKernel().storage.users(block) > 0;
     }
 
     /** Whether the frame is free. */
     protected final boolean free(@PfnNo int frame) {
-        return k().frames.isFree(frame);
+        return attachedKernel().frames.isFree(frame);
     }
 
     /** How many frames there are. */
     protected final int frames() {
-        return k().geometry.frames();
+        return attachedKernel().geometry.frames();
     }
 }

@@ -15,7 +15,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs specification and implementation in lockstep, sampling tag storage usage after each step. */
+/**
+ * Runs the steps of a workload on the specification and an implementation in lockstep, and samples after each step how
+ * the tag storage is used. A difference between the two ends the run with a {@link DivergedException}.
+ */
 final class PolicyTwin {
     private final Twin twin;
     private final Usage usage;
@@ -99,66 +102,69 @@ final class PolicyTwin {
      * if a page covered by its block is tagged or has reserved the block; otherwise it is idle.
      */
     public static final class Usage {
-        private final Map<Pfn, List<Pfn>> pages = new LinkedHashMap<>();
-        private final List<Pfn> frames;
-        private long total;
-        private long data;
-        private long tags;
-        private long kept;
+        /** The data pages whose tags each block holds. A block is named by its first frame. */
+        private final Map<Pfn, List<Pfn>> dataPagesByBlock = new LinkedHashMap<>();
+
+        private final List<Pfn> storageFrames;
+        // One sample is one frame after one step. A kept frame is idle, but not available for data.
+        private long samples;
+        private long dataSamples;
+        private long tagSamples;
+        private long keptSamples;
 
         Usage(Bounds bounds) {
             Machine boot = Machine.boot(bounds);
-            frames = bounds.pfns().stream()
+            storageFrames = bounds.pfns().stream()
                     .filter(frame -> boot.blockAround(frame) != null)
                     .toList();
             for (Pfn page : bounds.pfns()) {
                 if (boot.region(page) != null) {
-                    pages.computeIfAbsent(boot.block(page), block -> new ArrayList<>())
+                    dataPagesByBlock.computeIfAbsent(boot.block(page), block -> new ArrayList<>())
                             .add(page);
                 }
             }
         }
 
         private void sample(Machine m) {
-            Map<Pfn, Boolean> used = new LinkedHashMap<>();
-            for (Pfn frame : frames) {
-                total++;
+            Map<Pfn, Boolean> holdsTagsByBlock = new LinkedHashMap<>();
+            for (Pfn frame : storageFrames) {
+                samples++;
                 Pfn block = m.blockAround(frame);
                 if (block == null) {
                     throw new IllegalStateException(frame + " is not tag storage");
                 }
                 if (!m.free(frame)) {
-                    data++;
-                } else if (used.computeIfAbsent(block, unused -> holdsTags(m, unused))) {
-                    tags++;
+                    dataSamples++;
+                } else if (holdsTagsByBlock.computeIfAbsent(block, key -> holdsTags(m, key))) {
+                    tagSamples++;
                 } else if (m.unavailableForData(frame)) {
-                    kept++;
+                    keptSamples++;
                 }
             }
         }
 
         private boolean holdsTags(Machine m, Pfn block) {
-            return pages.getOrDefault(block, List.of()).stream()
+            return dataPagesByBlock.getOrDefault(block, List.of()).stream()
                     .anyMatch(page -> m.page(page).reserved() || (m.page(page).tagged() && m.hasStorage(page)));
         }
 
         /** The average fraction of tag storage that held data. */
         public double data() {
-            return share(data);
+            return share(dataSamples);
         }
 
         /** The average fraction of tag storage that held neither tags nor data. */
         public double idle() {
-            return share(total - data - tags);
+            return share(samples - dataSamples - tagSamples);
         }
 
         /** The average fraction of tag storage that was idle and unavailable for data. */
         public double kept() {
-            return share(kept);
+            return share(keptSamples);
         }
 
         private double share(long part) {
-            return total == 0 ? 0 : (double) part / total;
+            return samples == 0 ? 0 : (double) part / samples;
         }
     }
 }

@@ -21,18 +21,18 @@ public record Size(int pages, int ratio, int block, int ticks) {
     /** The number of processes, excluding their parent, which maps no memory. */
     public static final int PROGRAMS = 8;
 
-    private static final int MIN = 32;
-    private static final int MAX = 768;
+    private static final int MIN_PAGES = 32;
+    private static final int MAX_PAGES = 768;
     private static final int MIN_RATIO = 4;
     private static final int LARGEST_BLOCK = 4;
-    private static final int LONGEST = 100_000;
+    private static final int MAX_TICKS = 100_000;
 
     /** @throws IllegalArgumentException if a value is out of range; the message gives the range */
     public Size {
-        check("pages", pages, MIN, MAX);
+        check("pages", pages, MIN_PAGES, MAX_PAGES);
         check("ratio", ratio, MIN_RATIO, Region.RATIO);
         check("block", block, 1, LARGEST_BLOCK);
-        check("ticks", ticks, 1, LONGEST);
+        check("ticks", ticks, 1, MAX_TICKS);
     }
 
     private static void check(String name, int value, int min, int max) {
@@ -43,8 +43,8 @@ public record Size(int pages, int ratio, int block, int ticks) {
 
     /** Pages of tag storage. */
     public int tagPages() {
-        int span = ratio * block;
-        return (pages + span - 1) / span * block;
+        int dataPagesPerBlock = ratio * block;
+        return (pages + dataPagesPerBlock - 1) / dataPagesPerBlock * block;
     }
 
     /** All pages. */
@@ -59,8 +59,9 @@ public record Size(int pages, int ratio, int block, int ticks) {
 
     /** The model's dimensions for this size. */
     public Bounds bounds(Claim claim) {
+        // The data pages start at PFN 0, and the tag storage follows them.
         Region region = new Region(0, pages, pages, tagPages(), block, ratio);
-        return new Bounds(PROGRAMS + 1, vmaPages(), all(), 1, 1, 2, 2, Profile.DEFAULT.withClaim(claim))
+        return new Bounds(PROGRAMS + 1, vmaPages(), all(), /* slots= */ 1, /* granules= */ 1, /* tags= */ 2, /* data= */ 2, Profile.DEFAULT.withClaim(claim))
                 .withRegions(List.of(region));
     }
 }

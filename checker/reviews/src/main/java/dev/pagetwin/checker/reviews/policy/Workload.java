@@ -9,28 +9,28 @@ import java.util.Locale;
  */
 public enum Workload {
     /** The first and the last process tag half of their pages. */
-    SERVICES("few secure services, half tagged from boot: the first and the last to begin", 1.00, 20, 4, 0) {
+    SERVICES("few secure services, half tagged from boot: the first and the last to begin", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
-            return program % (Size.PROGRAMS - 1) == 0 ? 0.5 : 0;
+            return program == 0 || program == Size.PROGRAMS - 1 ? 0.5 : 0;
         }
     },
     /** One process after another enables PROT_MTE on half of its existing pages. */
-    ADOPTION("gradual adoption: one program after the other asks for PROT_MTE", 1.00, 20, 4, 0) {
+    ADOPTION("gradual adoption: one program after the other asks for PROT_MTE", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
             return time * Size.PROGRAMS >= program + 1 ? 0.5 : 0;
         }
     },
     /** All pages are tagged, and the working sets fill all taggable memory. */
-    EVERYTHING("everything tagged", 1.00, 20, 4, 0) {
+    EVERYTHING("everything tagged", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
             return 1;
         }
     },
     /** One process in four tags half of its pages. Processes are short-lived and memory is overcommitted. */
-    CHURN("heavy churn: one program in four half tagged, short lives, memory runs short", 1.10, 20, 6, 6) {
+    CHURN("heavy churn: one program in four half tagged, short lives, memory runs short", /* fill= */ 1.10, /* discards= */ 20, /* pins= */ 6, /* exits= */ 6) {
         @Override
         double tagged(int program, double time) {
             return program % 4 == 0 ? 0.5 : 0;
@@ -38,7 +38,10 @@ public enum Workload {
     };
 
     private final String description;
+
+    /** The sum of all working sets, as a multiple of the memory that can hold them. */
     private final double fill;
+
     private final int discards;
     private final int pins;
     private final int exits;
@@ -66,7 +69,9 @@ public enum Workload {
 
     /** A process's working set in pages. */
     public int wanted(int program, Size size) {
-        int together = (int) Math.round(fill * (this == EVERYTHING ? size.pages() : size.all()));
+        // Tagged pages cannot live in tag storage.
+        int usablePages = this == EVERYTHING ? size.pages() : size.all();
+        int together = (int) Math.round(fill * usablePages);
         return together / Size.PROGRAMS + (program < together % Size.PROGRAMS ? 1 : 0);
     }
 

@@ -35,24 +35,32 @@ import java.util.Random;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one workload under one policy. Random choices do not depend on the policy, so all policies see the same actions
- * unless a signal kills a process.
+ * Simulates the processes of one {@link Workload} under one allocation {@link Policy}, and measures how the policy uses
+ * tag storage. Each action of a process becomes model operations, which a {@link PolicyTwin} checks against the
+ * specification.
+ *
+ * <p>A <em>program</em> is one of the workload's numbered roles; when its process exits, a new process takes the role
+ * over. First each program faults in its whole working set. Then time passes in <em>ticks</em>. In each tick, restarted
+ * programs grow a little, and one random program writes to a page, discards one, pins one or exits.
+ *
+ * <p>The random choices do not depend on the policy, so all policies see the same actions unless a signal kills a
+ * process.
  */
 final class WorkloadPrograms {
     /** The parent of all other processes. It maps no memory. */
-    private static final MmId FIRST = MmId.of(0);
+    private static final MmId PARENT = MmId.of(0);
 
     /** The number of faults after which an access is abandoned. */
-    private static final int FAULTS = 3;
+    private static final int MAX_FAULTS_PER_ACCESS = 3;
 
     /** Pages that a restarted process faults in per tick. */
-    private static final int PACE = 2;
+    private static final int PAGES_PER_TICK = 2;
 
     /** The longest short pin, in ticks. */
     private static final int PIN_TICKS = 8;
 
     /** One in this many pins is long-term. */
-    private static final int LONG_PINS = 4;
+    private static final int ONE_LONG_PIN_IN = 4;
 
     private final Policy policy;
     private final Workload workload;
@@ -61,8 +69,12 @@ final class WorkloadPrograms {
     private final PolicyTwin twin;
     private final FaultHandler faults;
     private final List<ShortPin> shortPins = new ArrayList<>();
-    private final int[] written = new int[Size.PROGRAMS];
-    private boolean anyTagged;
+
+    /** For each program, how many pages of its working set it has faulted in. */
+    private final int[] populatedPages = new int[Size.PROGRAMS];
+
+    private boolean storageEvacuated;
+    // The measurements; PolicyMeasurement describes them.
     private long askedTagged;
     private long refusedTagged;
     private long askedData;
@@ -86,16 +98,16 @@ final class WorkloadPrograms {
     }
 
     PolicyMeasurement run() {
-        Divergence wrong = null;
-        String at = "";
+        Divergence divergence = null;
+        String divergingStep = "";
         try {
-            begin();
+            startAll();
             for (int tick = 0; tick < size.ticks(); tick++) {
                 tick(tick);
             }
         } catch (DivergedException e) {
-            wrong = e.divergence();
-            at = OpText.of(e.op());
+            divergence = e.divergence();
+            divergingStep = OpText.of(e.op());
         }
         PolicyTwin.Usage usage = twin.usage();
         return new PolicyMeasurement(
@@ -117,46 +129,48 @@ final class WorkloadPrograms {
                 faults.tries(),
                 waits,
                 signals,
-                wrong,
-                at);
+                divergence,
+                divergingStep);
     }
 
     // ---- all processes
 
-    /** One program has all its pages before the next begins. */
-    private void begin() {
+    /** Starts the programs in turn. Each faults in its whole working set before the next starts. */
+    private void startAll() {
         for (int program = 0; program < Size.PROGRAMS; program++) {
             start(program, 0);
             grow(program, wantedPages(program));
         }
     }
 
+    /** Faults in up to so many more pages of a program's working set. */
     private void grow(int program, int pages) {
-        for (int i = 0; i < pages && written[program] < wantedPages(program); i++) {
-            access(mm(program), Va.of(written[program]++));
+        for (int i = 0; i < pages && populatedPages[program] < wantedPages(program); i++) {
+            access(mm(program), Va.of(populatedPages[program]++));
         }
     }
 
     private void tick(int tick) {
         double time = (double) tick / size.ticks();
-        unpin(tick);
+        releaseDuePins(tick);
         for (int program = 0; program < Size.PROGRAMS; program++) {
-            adopt(program, time);
-            grow(program, PACE);
+            enableMteIfDue(program, time);
+            grow(program, PAGES_PER_TICK);
         }
+        // Every value is drawn in every tick, needed or not, so that all policies see the same random sequence.
         int program = random.nextInt(Size.PROGRAMS);
         Va va = Va.of(random.nextInt(wantedPages(program)));
-        int drawn = random.nextInt(100);
-        int until = 1 + tick + random.nextInt(PIN_TICKS);
-        boolean longTerm = random.nextInt(LONG_PINS) == 0;
+        int percentile = random.nextInt(100);
+        int releaseTick = 1 + tick + random.nextInt(PIN_TICKS);
+        boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
         MmId mm = mm(program);
-        if (drawn < workload.exits()) {
-            end(mm);
+        if (percentile < workload.exits()) {
+            exit(mm);
             start(program, time);
-        } else if (drawn < workload.exits() + workload.discards()) {
+        } else if (percentile < workload.exits() + workload.discards()) {
             discard(mm, va);
-        } else if (drawn < workload.exits() + workload.discards() + workload.pins()) {
-            pin(mm, va, longTerm, until);
+        } else if (percentile < workload.exits() + workload.discards() + workload.pins()) {
+            pin(mm, va, longTerm, releaseTick);
         } else {
             access(mm, va);
         }
@@ -170,20 +184,25 @@ final class WorkloadPrograms {
         return MmId.of(program + 1);
     }
 
-    private Machine m() {
+    private Machine machine() {
         return twin.machine();
     }
 
     // ---- one process
 
+    /**
+     * Forks a program's process, and maps its working set: first the PROT_MTE part, then the rest.
+     *
+     * @param time the part of the run that has passed, from 0 to 1
+     */
     private void start(int program, double time) {
         MmId mm = mm(program);
-        written[program] = 0;
-        twin.must(new Fork(FIRST, mm));
-        int tagged = tagged(program, time);
+        populatedPages[program] = 0;
+        twin.must(new Fork(PARENT, mm));
+        int tagged = taggedPages(program, time);
         if (tagged > 0) {
             twin.must(new Mmap(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
-            firstTagged();
+            evacuateForFirstMteVma();
         }
         int rest = wantedPages(program) - tagged;
         if (rest > 0) {
@@ -191,45 +210,46 @@ final class WorkloadPrograms {
         }
     }
 
-    private int tagged(int program, double time) {
+    /** The number of pages at the start of a program's mapping that are PROT_MTE at this time. */
+    private int taggedPages(int program, double time) {
         return (int) Math.round(wantedPages(program) * workload.tagged(program, time));
     }
 
-    private void end(MmId mm) {
+    private void exit(MmId mm) {
         shortPins.removeIf(pin -> pin.mm().equals(mm));
         twin.must(new Exit(mm));
-        while (m().alive(mm)) {
+        while (machine().alive(mm)) {
             twin.must(new Zap(mm));
         }
     }
 
     /** Enables {@code PROT_MTE} on the existing mapping when the workload calls for it. */
-    private void adopt(int program, double time) {
+    private void enableMteIfDue(int program, double time) {
         MmId mm = mm(program);
-        int tagged = tagged(program, time);
-        if (tagged == 0 || m().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
+        int tagged = taggedPages(program, time);
+        if (tagged == 0 || machine().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
             return;
         }
-        becameTagged += m().mm(mm).ptes().keys().stream()
+        becameTagged += machine().mm(mm).ptes().keys().stream()
                 .filter(va -> va.index() < tagged)
                 .count();
         twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
-        while (m().mm(mm).call() instanceof Protecting) {
+        while (machine().mm(mm).call() instanceof Protecting) {
             if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
                 twin.must(new Mprotect.ClearTags(mm));
             }
         }
-        firstTagged();
+        evacuateForFirstMteVma();
     }
 
     /** Evacuates tag storage if the policy claims all of it for the first PROT_MTE VMA. */
-    private void firstTagged() {
-        if (anyTagged || m().bounds().profile().claim() != Claim.WHEN_TAGGED) {
+    private void evacuateForFirstMteVma() {
+        if (storageEvacuated || machine().bounds().profile().claim() != Claim.WHEN_TAGGED) {
             return;
         }
-        anyTagged = true;
-        for (Pfn frame : m().bounds().pfns()) {
-            if (m().blockAround(frame) != null && !m().free(frame)) {
+        storageEvacuated = true;
+        for (Pfn frame : machine().bounds().pfns()) {
+            if (machine().blockAround(frame) != null && !machine().free(frame)) {
                 faults.leave(frame);
             }
         }
@@ -237,19 +257,28 @@ final class WorkloadPrograms {
 
     // ---- one page
 
+    /** Writes to a page: a tag if its VMA is PROT_MTE, else data. First takes the page faults that this needs. */
     private void access(MmId mm, Va va) {
-        boolean tagged = m().mm(mm).vmas().at(va).mte();
-        boolean fresh = !m().mm(mm).ptes().has(va);
-        if ((fresh && (!allocated(mm, va, tagged) || !tagged)) || !resolveFaults(mm, va)) {
+        boolean tagged = machine().mm(mm).vmas().at(va).mte();
+        boolean needsPage = !machine().mm(mm).ptes().has(va);
+        if (needsPage) {
+            boolean allocated = tryAllocate(mm, va, tagged);
+            // The write fault is the whole access, unless the page is tagged and may still need tag storage.
+            if (!allocated || !tagged) {
+                return;
+            }
+        }
+        if (!resolveFaults(mm, va)) {
             return;
         }
-        if (m().mm(mm).presentAt(va).prot() != Prot.RW) {
+        if (machine().mm(mm).presentAt(va).prot() != Prot.RW) {
             twin.must(new Cow.Reuse(mm, va));
         }
-        twin.must(tagged ? new Stg(mm, va, 0, 1) : new Store(mm, va, 1));
+        twin.must(tagged ? new Stg(mm, va, /* granule= */ 0, /* tag= */ 1) : new Store(mm, va, /* data= */ 1));
     }
 
-    private boolean allocated(MmId mm, Va va, boolean tagged) {
+    /** Takes a write fault with the frame that the policy chooses. Returns whether it got one. */
+    private boolean tryAllocate(MmId mm, Va va, boolean tagged) {
         Choice choice = policy.choose(tagged);
         framesScanned = Math.max(framesScanned, choice.looked());
         askedTagged += tagged ? 1 : 0;
@@ -264,56 +293,62 @@ final class WorkloadPrograms {
 
     /** Handles tag storage faults, which may kill the process. Returns whether the PTE is now accessible. */
     private boolean resolveFaults(MmId mm, Va va) {
-        for (int i = 0; i < FAULTS && waits(mm, va); i++) {
+        for (int i = 0; i < MAX_FAULTS_PER_ACCESS && waitsForStorage(mm, va); i++) {
             waits++;
             if (faults.handle(mm, va) == End.SIGNAL) {
                 signals++;
-                end(mm);
-                start(mm.index() - 1, 0);
+                exit(mm);
+                int program = mm.index() - 1;
+                start(program, 0);
                 return false;
             }
         }
-        return !waits(mm, va);
+        return !waitsForStorage(mm, va);
     }
 
-    private boolean waits(MmId mm, Va va) {
-        return m().mm(mm).presentAt(va).waits();
+    /** Whether the PTE is inaccessible until its page has tag storage. */
+    private boolean waitsForStorage(MmId mm, Va va) {
+        return machine().mm(mm).presentAt(va).waits();
     }
 
     private void discard(MmId mm, Va va) {
-        if (m().mm(mm).pins().has(va)) {
+        if (machine().mm(mm).pins().has(va)) {
             return;
         }
         twin.must(new Madvise(mm, va, 1, Advice.DONTNEED));
-        while (m().mm(mm).call() != null) {
+        while (machine().mm(mm).call() != null) {
             twin.must(new Zap(mm));
         }
     }
 
-    private void pin(MmId mm, Va va, boolean longTerm, int until) {
-        Pte.Present entry = m().mm(mm).present(va);
+    /**
+     * Pins a page if it is mapped writable and not yet pinned. A page in tag storage may not be pinned for long, so it
+     * is first migrated out, as for {@code FOLL_LONGTERM}.
+     */
+    private void pin(MmId mm, Va va, boolean longTerm, int releaseTick) {
+        Pte.Present entry = machine().mm(mm).present(va);
         if (entry == null
                 || entry.waits()
                 || entry.prot() != Prot.RW
-                || m().mm(mm).pins().has(va)) {
+                || machine().mm(mm).pins().has(va)) {
             return;
         }
         if (!longTerm) {
             twin.must(new Storage.Pin(mm, va, /* write= */ true));
-            shortPins.add(new ShortPin(mm, va, until));
-        } else if (refusesLong(twin.step(new Pin(mm, va, /* write= */ true))) && faults.leave(entry.page())) {
-            Pte.@Nullable Present again = m().mm(mm).present(va);
+            shortPins.add(new ShortPin(mm, va, releaseTick));
+        } else if (isRefusedAsTagStorage(twin.step(new Pin(mm, va, /* write= */ true))) && faults.leave(entry.page())) {
+            Pte.@Nullable Present again = machine().mm(mm).present(va);
             if (again != null && again.prot() == Prot.RW) {
                 twin.step(new Pin(mm, va, /* write= */ true));
             }
         }
     }
 
-    private static boolean refusesLong(Result result) {
+    private static boolean isRefusedAsTagStorage(Result result) {
         return result.equals(new Result.Rejected(Rejection.TAG_STORAGE));
     }
 
-    private void unpin(int tick) {
+    private void releaseDuePins(int tick) {
         for (ShortPin pin : List.copyOf(shortPins)) {
             if (pin.tick() <= tick) {
                 twin.must(new Unpin(pin.mm(), pin.va()));

@@ -20,7 +20,12 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The comparison of tag storage allocation policies. */
+/**
+ * The text and JSON of a {@link PolicyComparison}, which runs each page allocation policy for dynamic tag storage on
+ * each workload. The text has an introduction, one table for each workload with a row for each policy, a legend and a
+ * summary line. {@link PolicyMeasurement} explains the figures. A run <em>holds</em> if the implementation has matched
+ * the specification throughout; the figures of other runs are not shown.
+ */
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
@@ -29,7 +34,7 @@ public record PoliciesReport(PolicyComparison comparison) {
 
     /** Describes the machine and the programs. */
     public List<String> introduction() {
-        return Wrap.words("", model());
+        return Wrap.words("", modelDescription());
     }
 
     /** The table of one workload. */
@@ -47,15 +52,16 @@ public record PoliciesReport(PolicyComparison comparison) {
     /** Explains the columns and the policies. */
     public List<String> legend(Colours colours) {
         List<String> lines = new ArrayList<>(List.of(""));
-        lines.addAll(Wrap.words("", COLUMNS));
+        lines.addAll(Wrap.words("", COLUMN_LEGEND));
         lines.add("");
         Table policies = new Table("policy", "description");
+        // Every workload has a row for each policy, so the first one serves to list them.
         comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.description()));
         lines.addAll(policies.lines(colours));
         return lines;
     }
 
-    private static final String COLUMNS =
+    private static final String COLUMN_LEGEND =
             "idle: the share of tag storage, over all steps, that holds neither tags nor data. kept: the part unavailable "
                     + "for data. moved: data pages moved for each page that became tagged, out of tag "
                     + "storage or to where there is some. failed: allocations for tagged and untagged VMAs that got "
@@ -63,7 +69,7 @@ public record PoliciesReport(PolicyComparison comparison) {
                     + "at. tries: the most tries to claim one block in one fault; - is none. waits: faults that found "
                     + "no tag storage for a page; those that ended in a signal.";
 
-    private String model() {
+    private String modelDescription() {
         Size size = comparison.size();
         return String.format(
                 Locale.ROOT,
@@ -123,19 +129,19 @@ public record PoliciesReport(PolicyComparison comparison) {
     /** The summary line. */
     public String sentence() {
         List<PolicyMeasurement> rows = comparison.rows();
-        String mayTagStorage = rows.stream()
+        String failedRuns = rows.stream()
                 .filter(row -> !row.holds())
                 .map(row -> row.policy() + " in " + row.workload().text())
                 .collect(Collectors.joining(", "));
-        long holding = rows.stream().filter(PolicyMeasurement::holds).count();
+        long passedRuns = rows.stream().filter(PolicyMeasurement::holds).count();
         return String.format(
                 Locale.ROOT,
                 "%s%d of %d runs pass, in %,d verified steps; %s",
                 comparison.complete() ? "" : "interrupted: ",
-                holding,
+                passedRuns,
                 rows.size(),
                 comparison.steps(),
-                mayTagStorage.isEmpty() ? "none failed" : "failed: " + mayTagStorage);
+                failedRuns.isEmpty() ? "none failed" : "failed: " + failedRuns);
     }
 
     /** The report as JSON. */
@@ -146,11 +152,13 @@ public record PoliciesReport(PolicyComparison comparison) {
                 verdict().name().toLowerCase(Locale.ROOT),
                 comparison.seed(),
                 SizeJson.of(comparison.size()),
-                model(),
+                modelDescription(),
                 comparison.steps(),
                 comparison.rows().stream().map(RowJson::of).toList());
     }
 
+    // ---- The JSON document. The names of the components are its keys.
+    
     private record Document(
             String command,
             String review,
@@ -221,6 +229,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         }
     }
 
+    /** Rounds to four decimal places. */
     private static double rounded(double share) {
         return Math.round(share * 10_000) / 10_000.0;
     }

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of reviewing a patch series.
+ * The results of a {@link Review}, which checks reviewers' questions about a kernel patch series on its model, and
+ * their text and JSON forms.
  *
  * @param series the result for each review question, for the series as posted
  * @param proposals for each proposed fix, the result for each question
@@ -44,13 +45,16 @@ public record ReviewReport(
         return verdict(interrupted, new Reviewed(foundBug, answers.stream().allMatch(Answer::complete)));
     }
 
-    /** A series is expected to have bugs, so those found before an interrupt do not make the review complete. */
+    /**
+     * The verdict of any review. An interrupt makes it INCONCLUSIVE even if it has found bugs: a series is expected to
+     * have some, and the review's job is to answer all questions.
+     */
     static Verdict verdict(boolean interrupted, Reviewed evidence) {
         return ModelVerdicts.judge(interrupted ? new Gaps("review", "interrupted") : evidence)
                 .verdict();
     }
 
-    /** One answer: its verdict, its question or preset, and the evidence. */
+    /** Formats one answer: its verdict, its question or preset, and the size of its counterexample or search. */
     public static List<String> lines(String subject, Answer answer, Colours colours) {
         Counterexample cex = answer.counterexample();
         String reason = answer.incompleteBecause();
@@ -66,26 +70,28 @@ public record ReviewReport(
     }
 
     /**
-     * Notes which questions were checked on a fixed variant instead of the series as posted; {@code pass} names their
-     * result.
+     * A footnote that says which answers were obtained with the fixed series instead of the posted one; empty if none
+     * was.
+     *
+     * @param pass the word by which the report shows a passing answer
      */
     public static List<String> rest(Review review, String pass) {
-        List<Concern> whole = review.concerns().stream()
+        List<Concern> withoutBug = review.concerns().stream()
                 .filter(concern -> concern.bug() == null)
                 .toList();
-        List<String> rest = whole.stream()
+        List<String> presetsOfFixedSeries = withoutBug.stream()
                 .filter(concern -> !concern.asPosted())
                 .map(Concern::preset)
                 .distinct()
                 .toList();
-        if (rest.isEmpty()) {
+        if (presetsOfFixedSeries.isEmpty()) {
             return List.of();
         }
-        boolean noneAsPosted = whole.stream().noneMatch(Concern::asPosted);
+        boolean noneAsPosted = withoutBug.stream().noneMatch(Concern::asPosted);
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
                 "",
-                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", rest)) + " was obtained with "
+                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", presetsOfFixedSeries)) + " was obtained with "
                         + review.rest().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
         return lines;
@@ -111,24 +117,24 @@ public record ReviewReport(
                     + review.series().name() + " answered";
         }
         List<String> parts = new ArrayList<>();
-        parts.add(holes(series));
-        proposals.forEach(answers -> parts.add(holes(answers)));
+        parts.add(failureCount(series));
+        proposals.forEach(answers -> parts.add(failureCount(answers)));
         for (List<Answer> answers : others) {
-            boolean holds = answers.stream().allMatch(answer -> word(answer).equals("PASS"));
-            parts.add(answers.get(0).design().name() + (holds ? " passes all" : " does not pass all"));
+            boolean passesAll = answers.stream().allMatch(answer -> verdictOf(answer) == Verdict.PASS);
+            parts.add(answers.get(0).design().name() + (passesAll ? " passes all" : " does not pass all"));
         }
         return String.join("; ", parts);
     }
 
-    private static String holes(List<Answer> answers) {
-        long holes = answers.stream()
+    private static String failureCount(List<Answer> answers) {
+        long failures = answers.stream()
                 .filter(answer -> answer.counterexample() != null)
                 .count();
         return String.format(
                 Locale.ROOT,
                 "%s fails %d of %s",
                 answers.get(0).design().name(),
-                holes,
+                failures,
                 Phrases.count(answers.size(), "question"));
     }
 

@@ -22,15 +22,23 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The review of tag storage: the race of mprotect with migration, and the blocks needed against those reserved. */
+/**
+ * The text and JSON of the review of the dynamic tag storage series, which has two parts. The first compares the blocks
+ * of tag storage that an allocation needs with those that each version's formula reserves; see
+ * {@link BlockReservation}. The second checks a race of mprotect with migration; see {@link CopyRace}.
+ *
+ * @param questions single allocations that the formulas are asked about
+ * @param grid the same comparison for all orders and several block sizes
+ * @param race the result for each way to handle the race
+ */
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
     /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
     public Verdict verdict() {
-        boolean right = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
+        boolean allExact = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
                 && questions.stream()
                         .allMatch(question -> BlockReservation.FORMULAS.stream()
-                                .allMatch(way -> question.reserved(way).right()));
-        boolean foundBug = !right || race.stream().anyMatch(row -> row.answer().counterexample() != null);
+                                .allMatch(formula -> question.reserved(formula).right()));
+        boolean foundBug = !allExact || race.stream().anyMatch(row -> row.answer().counterexample() != null);
         boolean complete = race.stream().allMatch(row -> row.answer().complete());
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, complete));
     }
@@ -73,22 +81,23 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     private Table questionTable() {
-        Table table = table("question");
+        Table table = tableWithFormulas("question");
         for (Question question : questions) {
             List<Object> cells = new ArrayList<>(List.of(question.question(), question.needed()));
-            for (Formula way : BlockReservation.FORMULAS) {
-                Reserved reserved = question.reserved(way);
-                int beyond = question.beyond(way);
-                String past = beyond == 0 ? "" : ", " + beyond + " past the end";
-                cells.add(reservationText(reserved, question.block(), past));
+            for (Formula formula : BlockReservation.FORMULAS) {
+                Reserved reserved = question.reserved(formula);
+                int beyond = question.beyond(formula);
+                String pastEndNote = beyond == 0 ? "" : ", " + beyond + " past the end";
+                cells.add(reservationText(reserved, question.block(), pastEndNote));
             }
             table.row(cells.toArray());
         }
         return table;
     }
 
+    /** The table of the grid. Consecutive orders with the same outcome share a line. */
     private Table gridTable() {
-        Table table = table("region starts", ">block", ">order", "first tag page");
+        Table table = tableWithFormulas("region starts", ">block", ">order", "first tag page");
         for (int i = 0; i < grid.size(); i++) {
             Row row = grid.get(i);
             int first = row.order();
@@ -100,7 +109,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                     row.start() == 0 ? "aligned" : row.start() + " pages on",
                     row.block(),
                     first == last ? String.valueOf(first) : first + "-" + last,
-                    row.everywhere() ? "any" : words(row.tagPages()),
+                    row.everywhere() ? "any" : commaSeparated(row.tagPages()),
                     row.needed()));
             row.reserved().forEach(reserved -> cells.add(reservationText(reserved, 1, "")));
             table.row(cells.toArray());
@@ -108,10 +117,13 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return table;
     }
 
-    private static Table table(String... headings) {
+    /**
+     * A table with these columns, then the need, then one for each formula. A leading {@code >} aligns a column right.
+     */
+    private static Table tableWithFormulas(String... headings) {
         List<String> columns = new ArrayList<>(List.of(headings));
         columns.add(">needed");
-        BlockReservation.FORMULAS.forEach(way -> columns.add(way.name()));
+        BlockReservation.FORMULAS.forEach(formula -> columns.add(formula.name()));
         return new Table(columns.toArray(String[]::new));
     }
 
@@ -124,33 +136,38 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                 && row.reserved().equals(next.reserved());
     }
 
-    private static String words(List<Integer> numbers) {
+    private static String commaSeparated(List<Integer> numbers) {
         return numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    private static String reservationText(Reserved reserved, int blockSize, String past) {
+    /**
+     * Formats a reservation, such as {@code 4 (-1,+2)}: 4 reserved, 1 needed but missing, and 2 not needed.
+     *
+     * @param blockSize the pages of a block to count in pages, or 1 to count in blocks
+     */
+    private static String reservationText(Reserved reserved, int blockSize, String pastEndNote) {
         String number = String.valueOf(reserved.blocks() * blockSize);
         String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
         String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;
         String between = missing.isEmpty() || surplus.isEmpty() ? "" : ",";
-        return reserved.right() ? number + past : number + " (" + missing + between + surplus + past + ")";
+        return reserved.right() ? number + pastEndNote : number + " (" + missing + between + surplus + pastEndNote + ")";
     }
 
     /** The summary line. */
     public String sentence() {
         List<String> parts = new ArrayList<>(interrupted ? List.of("interrupted") : List.of());
         for (int i = 0; i < BlockReservation.FORMULAS.size(); i++) {
-            int way = i;
+            int formulaIndex = i;
             long tooFew = grid.stream()
-                    .filter(row -> row.reserved().get(way).missing() > 0)
+                    .filter(row -> row.reserved().get(formulaIndex).missing() > 0)
                     .count();
             long tooMany = grid.stream()
-                    .filter(row -> row.reserved().get(way).surplus() > 0)
+                    .filter(row -> row.reserved().get(formulaIndex).surplus() > 0)
                     .count();
             String wrong = tooFew + tooMany == 0
                     ? "reserves what is needed in all " + grid.size() + " rows"
                     : "reserves too many in " + tooMany + ", too few in " + tooFew + " of " + grid.size() + " rows";
-            parts.add(BlockReservation.FORMULAS.get(way).name() + " " + wrong);
+            parts.add(BlockReservation.FORMULAS.get(formulaIndex).name() + " " + wrong);
         }
         return String.join("; ", parts);
     }
@@ -168,6 +185,8 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                         .toList());
     }
 
+    // ---- The JSON document. The names of the components are its keys.
+    
     private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
 
     private record Document(

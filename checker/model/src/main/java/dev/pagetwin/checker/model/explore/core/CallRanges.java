@@ -11,13 +11,15 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The core has steps on single PTEs, and no calls. These rules tie the steps of a call to the range that it was asked
- * for.
+ * Checks that the steps of a call in progress, such as munmap or fork, act on the right addresses. {@link TaggedSwap},
+ * the small specification (core) of swap, has only steps on single PTEs, and knows no calls. So {@link SwapExplainer}
+ * adds two rules from this class: each step lies within the range of its call, and a call that ends has covered its
+ * whole range.
  */
 final class CallRanges {
     private CallRanges() {}
 
-    /** Whether a core step acts where a call in progress is. */
+    /** Whether a core step stays within the range of this call. A step without an address always does. */
     static boolean allows(@Nullable Call call, CoreStep step) {
         if (!(step.arguments().get(0) instanceof Address address)) {
             return true;
@@ -39,7 +41,10 @@ final class CallRanges {
         if (call instanceof Call.SwappingIn fault) {
             return va.equals(fault.va());
         }
-        return !(call instanceof Call.Copying fault) || va.equals(fault.va());
+        if (call instanceof Call.Copying fault) {
+            return va.equals(fault.va());
+        }
+        return true;
     }
 
     /** Whether a call that has just ended has reached every PTE of its range. */
@@ -52,6 +57,7 @@ final class CallRanges {
         return true;
     }
 
+    /** Whether a PTE that still exists after the call shows that the call has missed it. */
     private static boolean isLeftOut(@Nullable Call call, Address address, Machine after, TaggedSwap core) {
         Va va = address.va();
         if (call instanceof Call.Forking fork) {

@@ -19,31 +19,42 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Reads the PTE writes and flushes of one operation, in their order, as steps of {@link ContpteBlocks}. After each
- * step the core must have the kernel's page tables.
+ * Checks that the PTE writes and TLB flushes of one kernel operation follow {@link ContpteBlocks}, the small
+ * specification (core) of contiguous PTEs. It translates each event, in order, into steps of the core. The operation is
+ * <em>explained</em> if the core allows all these steps, and has the kernel's page tables after each.
  *
- * <p>A bit that the kernel or hardware has set counts as a {@code store}. A racing store shows in the value that the
- * next write to its PTE replaces. The core then has the bit, so a kernel that drops it no longer matches.
+ * <ul>
+ *   <li>A block of PTEs is <em>folded</em> if they have {@code PTE_CONT}. The kernel rewrites such a block in a loop,
+ *       which is one step of the core.
+ *   <li>The core <em>holds</em> a PTE value between clearing or building it and setting it, as the kernel does in a
+ *       local variable. A value that is not set again is released.
+ *   <li>A dirty bit that the kernel or hardware has set becomes a {@code store} step. A store by another CPU shows in
+ *       the old value of the next write to that PTE. The core then has the bit, so a kernel that drops it no longer
+ *       matches.
+ * </ul>
  */
 public final class ContpteExplainer {
     /** A write to a PTE. An invalid PTE is null. */
     private record Write(
             Address address, @Nullable Pte was, @Nullable Pte now) {
         boolean isOfFoldedBlock() {
-            return was != null && was.cont() || now != null && now.cont();
+            return (was != null && was.cont()) || (now != null && now.cont());
         }
     }
 
     private final ContpteStates states;
     private final ContpteBlocks core;
+
+    /** Whether the operation may clear the dirty bit of a PTE that stays valid. */
     private final boolean mayClean;
+
     private final Consumer<String> takenSteps;
 
     /** The kernel's valid PTEs after the writes so far. */
     private final Map<Address, Pte> kernelPtes;
 
-    /** The writes so far of a loop over a folded block, which the core takes as one step. */
-    private final List<Write> loop = new ArrayList<>();
+    /** The writes that are not yet translated: those so far of a loop over a folded block. */
+    private final List<Write> pendingWrites = new ArrayList<>();
 
     /**
      * @param before the valid PTEs before the operation
@@ -63,29 +74,32 @@ public final class ContpteExplainer {
             for (HardwareEvent event : events) {
                 if (event instanceof Flushed flush) {
                     flush(flush);
-                } else if (event instanceof PteWritten written && written.pages() == 1 && !follows(written)) {
+                } else if (event instanceof PteWritten written && written.pages() == 1 && !explainWrite(written)) {
                     return false;
                 }
             }
             for (Address address : List.copyOf(core.held().keySet())) {
                 take("release", core::release, address);
             }
-            return loop.isEmpty() && core.unflushed().isEmpty() && reaches(states.ptes());
+            return pendingWrites.isEmpty() && core.unflushed().isEmpty() && catchesUpWith(states.ptes());
         } catch (StepDisabled forbidden) {
             return false;
         }
     }
 
-    /** Only a flush of all CPUs and devices is a step. One within a loop is too early or too late to count. */
+    /**
+     * Translates a TLB flush. It counts only if it reaches all CPUs and devices, and is not in the middle of a block.
+     */
     private void flush(Flushed flush) {
-        if (loop.isEmpty() && flush.agents().size() == Agent.values().length) {
+        if (pendingWrites.isEmpty() && flush.agents().size() == Agent.values().length) {
             for (int va = flush.first().index(); va <= flush.last().index(); va++) {
                 take("flush", core::flush, states.address(flush.mm().index(), va));
             }
         }
     }
 
-    private boolean follows(PteWritten written) {
+    /** Translates a PTE write, or keeps it until its block is complete. Returns whether the core still matches. */
+    private boolean explainWrite(PteWritten written) {
         Address address = states.address(written.mm().index(), written.va().index());
         Pte now = pteOrNull(written.now());
         if (now == null) {
@@ -93,13 +107,13 @@ public final class ContpteExplainer {
         } else {
             kernelPtes.put(address, now);
         }
-        loop.add(new Write(address, pteOrNull(written.was()), now));
-        if (loop.get(0).isOfFoldedBlock() && loop.size() < states.blockSize()) {
+        pendingWrites.add(new Write(address, pteOrNull(written.was()), now));
+        if (pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < states.blockSize()) {
             return true;
         }
-        takeWrites(loop);
-        loop.clear();
-        return reaches(kernelPtes);
+        takeWrites(pendingWrites);
+        pendingWrites.clear();
+        return catchesUpWith(kernelPtes);
     }
 
     /** Takes the step for one write, or for those of a whole folded block. The first write tells which step it is. */
@@ -113,7 +127,7 @@ public final class ContpteExplainer {
         if (was != null && now == null) {
             clear(address, was.cont());
         } else if (was == null && now != null) {
-            writes.forEach(this::hold);
+            writes.forEach(this::holdPteFor);
             set(address, now.cont());
         } else if (was != null && now != null && was.prot() != now.prot()) {
             take("protect", at -> core.protect(at, now.prot()), address);
@@ -139,8 +153,11 @@ public final class ContpteExplainer {
         }
     }
 
-    /** Gets the PTE that a write sets. A page that this operation cleared keeps its old PTE, so a lost bit shows. */
-    private void hold(Write write) {
+    /**
+     * Makes the core hold the value that a write is about to set. If this operation has cleared a PTE of the same page,
+     * that old value is used and not a new one, so that a lost dirty bit shows as a difference.
+     */
+    private void holdPteFor(Write write) {
         Address address = write.address();
         Pte wanted = write.now();
         if (wanted == null) {
@@ -159,6 +176,7 @@ public final class ContpteExplainer {
         }
     }
 
+    /** Moves a held value of the same page to this address, as mremap does, or else builds a new one. */
     private void moveOrBuild(Address address, Pte wanted) {
         for (Map.Entry<Address, Pte> held : core.held().entrySet()) {
             if (held.getValue().page().equals(wanted.page())) {
@@ -169,11 +187,15 @@ public final class ContpteExplainer {
         take("build", at -> core.build(at, wanted.page(), wanted.prot()), address);
     }
 
-    /** Whether further stores give the core these PTEs. They may have more bits set than the core, but not fewer. */
-    private boolean reaches(Map<Address, Pte> ptes) {
+    /**
+     * Takes a store for each dirty bit that only the kernel's PTEs have, and returns whether the core then has the same
+     * PTEs. So the kernel may have more dirty bits than the core, but not fewer.
+     */
+    private boolean catchesUpWith(Map<Address, Pte> ptes) {
         ptes.forEach(this::storeIfDirty);
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();
+            // Only the core tracks whether a page was really written, so that is not compared.
             Pte withoutGhost = new Pte(pte.page(), pte.prot(), pte.cont(), pte.dirty(), /* written= */ false);
             if (!Objects.equals(withoutGhost, ptes.get(entry.getKey()))) {
                 return false;
@@ -193,6 +215,7 @@ public final class ContpteExplainer {
         return translation == null ? null : states.pte(translation);
     }
 
+    /** Takes a step of the core and reports its name. The core throws {@link StepDisabled} if it forbids the step. */
     private void take(String name, Consumer<Address> step, Address address) {
         step.accept(address);
         takenSteps.accept(name);

@@ -17,7 +17,11 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** Reads the page tables of a kernel in the terms of the core for contpte. */
+/**
+ * Translates the page tables of a running kernel into the types of {@link ContpteBlocks}, the small specification
+ * (core) of contiguous PTEs. The core has only one bit that hardware sets, which it calls dirty. An instance maps
+ * either the kernel's dirty bit or its young bit to that one.
+ */
 public final class ContpteStates {
     /** The bit of a PTE for which the core's dirty bit stands. */
     public enum TrackedBit {
@@ -28,6 +32,7 @@ public final class ContpteStates {
     /** The operations of {@code MADV_FREE}, which gives up both bits. */
     private static final Set<String> LAZY_FREE = Set.of("batch.free", "lazy-free.mark");
 
+    // The core only compares protections, so each is an int made of these bits.
     private static final int WRITABLE = 1;
     private static final int TAGGED = 2;
 
@@ -40,7 +45,7 @@ public final class ContpteStates {
         this.bounds = bounds;
         this.view = view;
         this.bit = bit;
-        // The last block is whole even if the address space ends within it, so that the core refuses to fold it.
+        // If the address space ends within a block, the core gets the whole block, and so refuses to fold a part of it.
         int wholeBlocks = (bounds.vas() + bounds.contPtes() - 1) / bounds.contPtes();
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; va < wholeBlocks * bounds.contPtes(); va++) {
@@ -58,7 +63,7 @@ public final class ContpteStates {
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 long word = view.rawPte(mm, va);
-                int firstOfPmd = va >> bounds.order() << bounds.order();
+                int firstOfPmd = (va >> bounds.order()) << bounds.order();
                 if (PteCodec.isValid(word) && !view.pteHuge(mm, firstOfPmd)) {
                     ptes.put(address(mm, va), pte(word));
                 }
@@ -67,7 +72,7 @@ public final class ContpteStates {
         return ptes;
     }
 
-    /** The core between two operations: the kernel holds no PTE, and owes no flush. */
+    /** The core's state between two operations, with these PTEs: no cleared PTE is pending, and no TLB flush is due. */
     public ContpteBlocks coreWith(Map<Address, Pte> ptes) {
         return new ContpteBlocks(addresses, new HashMap<>(ptes), new HashMap<>(), new HashSet<>(), new HashSet<>());
     }
@@ -75,16 +80,20 @@ public final class ContpteStates {
     /** Whether an operation may clear the tracked bit of a PTE that stays valid. */
     boolean mayClean(Op op) {
         String operation = Ops.kindOf(Raced.without(op)).name();
-        return LAZY_FREE.contains(operation) || bit == TrackedBit.YOUNG && operation.startsWith("age.");
+        return LAZY_FREE.contains(operation) || (bit == TrackedBit.YOUNG && operation.startsWith("age."));
     }
 
     int blockSize() {
         return bounds.contPtes();
     }
 
-    /** The core has no processes, so their blocks are numbered in turn. */
+    /**
+     * The core's address for a virtual page: a block number and an index in the block. The core has no processes, so
+     * the blocks of all processes are interleaved in one numbering.
+     */
     Address address(int mm, int va) {
-        return new Address(va / bounds.contPtes() * bounds.mms() + mm, va % bounds.contPtes());
+        int blockInProcess = va / bounds.contPtes();
+        return new Address(blockInProcess * bounds.mms() + mm, va % bounds.contPtes());
     }
 
     Pte pte(Translation valid) {
@@ -105,11 +114,13 @@ public final class ContpteStates {
                 /* written= */ false);
     }
 
+    /** The core's page for a frame: its folio, its aligned physical block, and its index in that block. */
     private Page page(int pfn) {
         int folio = pfn == zeroPage() ? pfn : view.head(pfn);
         return new Page(folio, pfn / bounds.contPtes(), pfn % bounds.contPtes());
     }
 
+    /** The frame number that stands for the zero page: one past the last real frame. */
     private int zeroPage() {
         return bounds.pages();
     }

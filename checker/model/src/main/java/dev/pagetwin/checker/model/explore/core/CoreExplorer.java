@@ -13,7 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Visits every reachable state of a core, nearest first, so that a failure is a shortest one. */
+/**
+ * Checks a core, a small specification of one subject, on its own. It visits every reachable state breadth-first, and
+ * tests the core's invariants in each, so the trace to a failure is a shortest one. {@link CoreRecords} describes the
+ * form of a core.
+ */
 public final class CoreExplorer {
     /**
      * @param stepsTaken the names of the steps that could run in some state
@@ -27,9 +31,12 @@ public final class CoreExplorer {
     /** A state that is still to be visited, and the steps that lead to it. */
     private record Pending(Record state, List<CoreStep> trace) {}
 
-    /** An element of a set, or an entry of a map, in the table with this index. */
+    /**
+     * One element of a state: a member of a set or an entry of a map. {@code table} is the index of that set or map.
+     */
     private record Fact(int table, @Nullable Object element) {}
 
+    /** Numbers each fact when it is first seen, for {@link #factsOf}. */
     private final Map<Fact, Integer> bitOfFact = new HashMap<>();
 
     private CoreExplorer() {}

@@ -17,7 +17,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Copies and judges the state of any core, which is a record of sets and maps. */
+/**
+ * Copies and checks the state of any core by reflection. A <em>core</em> is a small specification of one subject. It is
+ * a record whose components, here called <em>tables</em>, are mutable sets and maps. Its invariants are its public
+ * boolean methods without parameters.
+ */
 public final class CoreRecords {
     /** What reflection has found in a core's class. */
     private record Shape(Constructor<?> constructor, List<Method> accessors, List<Method> invariants) {}
@@ -70,7 +74,7 @@ public final class CoreRecords {
         }
     }
 
-    /** The name of the first invariant that is false in a state, or that misses a required value; or null. */
+    /** The name of the first invariant that fails in a state, or null. One that looks up a missing value fails too. */
     public static @Nullable String brokenInvariant(Record state) {
         for (Method invariant : SHAPES.get(state.getClass()).invariants()) {
             if (!holds(invariant, state)) {

@@ -15,10 +15,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A step of a core with its arguments. The steps are the core's public methods that return nothing, so none can be
- * forgotten.
+ * One step of a core (a small specification of one subject), with values for all its arguments. The steps are found by
+ * reflection, as the core's public void methods, so none can be forgotten. A step changes the state in place, or throws
+ * {@link StepDisabled} if it may not run.
  *
- * @param call takes only the state
+ * @param call the method with the arguments bound, so that it takes only the state
  */
 public record CoreStep(Method method, List<Object> arguments, MethodHandle call) {
     /** The methods that are the steps of a core, in a fixed order. */
@@ -41,7 +42,9 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
         return steps;
     }
 
-    /** Gives the first parameter without an argument each of its values. */
+    /**
+     * Adds a step for each way to complete the arguments in {@code bound}, by recursion over the remaining parameters.
+     */
     private static void addBindings(
             Method method, List<Object> bound, Map<Class<?>, List<? extends Object>> values, List<CoreStep> steps) {
         if (bound.size() == method.getParameterCount()) {

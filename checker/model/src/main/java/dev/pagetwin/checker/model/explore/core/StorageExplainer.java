@@ -10,8 +10,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Explains a transition by steps of {@link DynamicTagStorage}. The difference between the two states names the steps,
- * and one order of them serves all operations.
+ * Checks that a transition of the full specification follows {@link DynamicTagStorage}, the small specification (core)
+ * of dynamic tag storage. It gets the core's view of the states before and after. Their difference says which core
+ * steps are needed: a page that is allocated only afterwards needs {@code allocate}, and so on. The steps are taken on
+ * a copy of the first state, always in one order, and must end in the second.
  */
 public final class StorageExplainer {
     private final DynamicTagStorage core;
@@ -56,7 +58,7 @@ public final class StorageExplainer {
         takeEach("allocate", core::allocate, minus(goal.allocated(), core.allocated()));
     }
 
-    /** An allocation that need not wait begins and finishes its reservation in one transition. */
+    /** Takes the steps that reserve tag storage. A reservation that need not wait begins and ends in one transition. */
     private void reserve() {
         Set<Pfn> finished = minus(goal.reserved(), core.reserved());
         Set<Pfn> newlyReserving = new HashSet<>(goal.reserving());
@@ -67,7 +69,10 @@ public final class StorageExplainer {
         takeForFolio("finishReserve", core::finishReserve, finished);
     }
 
-    /** The states do not tell why a page with storage has become tagged. So a copy into one counts as a mapping. */
+    /**
+     * Takes the steps that give pages tags. The states do not tell a mapping from a copy into a page that has tag
+     * storage, so both count as {@code mapTagged}. A page is <em>parked</em> if it has tags but no storage yet.
+     */
     private void giveTags() {
         takeEach("mapTagged", core::mapTagged, minus(goal.tagged(), core.tagged()));
         takeEach("copyTags", core::copyTags, minus(goal.parked(), core.parked()));

@@ -10,7 +10,10 @@ import dev.pagetwin.spec.state.Pte;
 import java.util.HashMap;
 import java.util.HashSet;
 
-/** Makes states of the core for dynamic tag storage. */
+/**
+ * Maps a state of the full specification to one of {@link DynamicTagStorage}, the small specification (core) of dynamic
+ * tag storage. A <em>block</em> is a unit of tag storage, named by its first frame.
+ */
 public final class StorageStates {
     private StorageStates() {}
 
@@ -41,7 +44,7 @@ public final class StorageStates {
         Call.Reserving reservation = m.claim();
         if (reservation != null) {
             core.reserving().addAll(m.pagesOf(reservation.page()));
-            // The machine does not record which blocks it has taken so far, so each counts once its data has left.
+            // The machine does not record which blocks a reservation has taken so far. Count those that hold no data.
             for (Pfn block : m.blocks(reservation.page())) {
                 if (m.empty(block)) {
                     core.tagBlocks().add(new Block(block));
@@ -51,6 +54,7 @@ public final class StorageStates {
         return core;
     }
 
+    /** Records which block holds the page's tags, and which block the page is itself part of. */
     private static void addLayout(DynamicTagStorage core, Machine m, Pfn page) {
         if (m.taggable(page)) {
             core.tagsIn().put(page, new Block(m.block(page)));
@@ -61,6 +65,9 @@ public final class StorageStates {
         }
     }
 
+    /**
+     * Records the page's state. A page with tags but no reserved storage is <em>parked</em>: its tags wait elsewhere.
+     */
     private static void addPage(DynamicTagStorage core, Machine m, Pfn page) {
         Page content = m.page(page);
         if (!m.free(page)) {

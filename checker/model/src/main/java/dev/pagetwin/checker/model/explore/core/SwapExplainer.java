@@ -18,10 +18,15 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Looks for the core steps that explain a transition, among those that the {@link SwapTable} allows its operation.
- * Thread-safe.
+ * Checks that a transition of the full specification follows {@link TaggedSwap}, the small specification (core) of
+ * swap. There is one explainer for each operation with its arguments.
+ *
+ * <p>The {@link SwapTable} lists the sequences of core steps that the operation may take, by name only. The explainer
+ * tries each sequence, with all step arguments that agree with the operation's own, until one leads from the core's
+ * view of the state before to its view of the state after. Thread-safe.
  */
 public final class SwapExplainer {
+    /** The sequences of core steps that the operation may take, as lists of step names. */
     private final List<List<String>> sequences;
 
     /** The process that the operation names, or null. */
@@ -70,12 +75,18 @@ public final class SwapExplainer {
                 ofStep.put("tag", value);
             }
         }
-        return ofStep.entrySet().stream()
-                .allMatch(named -> named.getValue().equals(ofOperation.getOrDefault(named.getKey(), named.getValue())));
+        for (Map.Entry<String, Object> argument : ofStep.entrySet()) {
+            Object required = ofOperation.get(argument.getKey());
+            if (required != null && !argument.getValue().equals(required)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /**
-     * The index of the first of the {@link SwapTable#sequencesOf} the operation that explains a successful step, or -1.
+     * Finds the sequence of core steps that explains a successful step. Returns its index among the operation's
+     * {@link SwapTable#sequencesOf}, or -1 if there is none.
      *
      * @param before the core's view of the state before the step
      * @param after its view of the state after the step
@@ -95,6 +106,7 @@ public final class SwapExplainer {
         return -1;
     }
 
+    /** Whether the named steps, with some choice of arguments within the range of the call, lead to the goal. */
     private boolean leadsTo(TaggedSwap state, List<String> sequence, @Nullable Call call, TaggedSwap goal) {
         if (sequence.isEmpty()) {
             return state.equals(goal);

@@ -19,7 +19,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 
-/** Makes states of the core for swap. */
+/**
+ * Maps a state of the full specification to one of {@link TaggedSwap}, the small specification (core) of swap with
+ * memory tags. The core has PTEs, pages with one tag each, the swap cache, dirty bits, the tags saved for each slot,
+ * and the tag that each address is expected to read.
+ */
 public final class SwapStates {
     private SwapStates() {}
 
@@ -50,7 +54,7 @@ public final class SwapStates {
                     core.ptes().put(new Address(id, va), new SwapEntry(entry.slot()));
                 }
             });
-            // Nobody can see this PTE until the fault has set it.
+            // A fault is about to set this PTE, and nothing can observe it until then. The core counts it as set.
             if (mm.call() instanceof Call.Installing fault) {
                 addPresent(core, m, new Address(id, fault.va()), fault.page());
             }
@@ -61,6 +65,7 @@ public final class SwapStates {
         }
         m.folios().forEach((page, folio) -> {
             SlotId slot = folio.slot();
+            // Mapped pages were added above. Add the others too, unless only a fault in progress holds them.
             if (slot != null || !m.mms().any(mm -> mm.holds(page) > 0)) {
                 core.pages().put(page, tagOf(m.page(page)));
             }
@@ -79,7 +84,7 @@ public final class SwapStates {
         return core;
     }
 
-    /** A swap cache bypass keeps its slot until it ends, even if the last swap entry is zapped meanwhile. */
+    /** Whether a slot has no swap entries left, and is kept only by a fault that bypasses the swap cache. */
     private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
         return m.claimed(slot) && m.users(slot) == 0;
     }
@@ -109,12 +114,14 @@ public final class SwapStates {
     }
 
     /**
-     * A zap discards the dirty bit of its PTE. So that this does not clean a page, one that nobody can reach counts as
-     * dirty.
+     * Whether a page in the swap cache is dirty in the core: its folio or one of its PTEs is dirty. A zap discards the
+     * dirty bit of its PTE, but the core cannot clean a page that way. So a page that nothing refers to any more counts
+     * as dirty too.
      */
     private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
-        return m.folio(page).dirty()
-                || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0
-                || m.mappings(page) == 0 && m.users(slot) == 0;
+        if (m.folio(page).dirty() || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0) {
+            return true;
+        }
+        return m.mappings(page) == 0 && m.users(slot) == 0;
     }
 }

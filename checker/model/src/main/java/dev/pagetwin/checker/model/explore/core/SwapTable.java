@@ -6,12 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The core steps that each operation may take. The full specification refines the core if each of its transitions, seen
- * through {@link SwapStates#of}, is one row of its operation. An operation that fails takes no core step.
- * {@link CallRanges} adds which PTEs the steps of a call must reach.
+ * Lists which steps of {@code TaggedSwap}, the small specification (core) of swap, each operation of the full
+ * specification may take. The full specification refines the core if each of its transitions, mapped by
+ * {@link SwapStates#of}, matches a row of its operation. An operation that fails takes no core step. {@link CallRanges}
+ * adds which PTEs the steps of a call must reach.
  */
 public final class SwapTable {
-    /** A row has operations and a sequence of core steps. A step with a question mark may be left out. */
+    /**
+     * Each row names operations, and then a sequence of core steps that any of them may take. An empty sequence means
+     * that the core sees no change. A step with a question mark is optional. An operation may be in several rows.
+     */
     private static final List<Row> ROWS = List.of(
             row("mmap munmap mprotect madvise madvise-fork mremap fork exit load ldg gup-write", ""),
             row("swapon swapoff swapoff.finish swapoff.interrupt flush-slot swap-in.lookup swap-in.retry", ""),
@@ -65,6 +69,9 @@ public final class SwapTable {
         return sequences;
     }
 
+    /**
+     * Adds each sequence that starts with {@code taken} and goes on with {@code rest}, with and without optional steps.
+     */
     private static void addSequences(List<String> taken, List<String> rest, List<List<String>> sequences) {
         if (rest.isEmpty()) {
             sequences.add(taken);

@@ -3,26 +3,42 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.BitSet;
 
 /**
- * A set of state keys, numbered in arrival order. A key's slot is its hash scaled to the capacity, so the table is
- * almost sorted by hash. One pass therefore suffices to look up a sorted run, or to extract the next one.
+ * The keys of the states that have arrived in one partition during one search level. {@link SliceWork} uses this set to
+ * drop the states that arrive twice, and those that an earlier level has visited.
+ *
+ * <p>The set is an open-addressing hash table with linear probing. A key is one or two longs, and is passed as an array
+ * and an offset. Each key gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
+ *
+ * <p>The keys of earlier levels are not kept in a table, but in <em>runs</em>: plain arrays of keys, sorted by hash. A
+ * key's slot here is its hash scaled to the capacity, so this table is almost sorted by hash too. Looking up a whole
+ * run, or turning the table into a run, is therefore one sequential pass over memory.
  */
 final class ArrivedKeys {
-    private static final int MIN = 64;
+    private static final int MIN_CAPACITY = 64;
     private static final int MAX_EXPECTED = 1 << 24;
+
+    /** The length of the largest array that the JVM allocates. */
     private static final int MAX_WORDS = Integer.MAX_VALUE - 8;
 
-    private final int width;
+    /** The length of a key in longs: 1 or 2. */
+    private final int keyWords;
+
     private int capacity;
+
+    /** The key in each slot, {@link #keyWords} longs per slot. */
     private long[] slots;
-    private int[] numbers;
+
+    /** For each slot, the arrival number of its key plus 1, or 0 if the slot is free. */
+    private int[] arrivalNumbers;
+
     private int size;
 
     /** @param expected how many keys may arrive; it grows if there are more */
-    ArrivedKeys(int width, int expected) {
-        this.width = width;
-        this.capacity = Math.max(MIN, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
-        this.slots = new long[capacity * width];
-        this.numbers = new int[capacity];
+    ArrivedKeys(int keyWords, int expected) {
+        this.keyWords = keyWords;
+        this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
+        this.slots = new long[capacity * keyWords];
+        this.arrivalNumbers = new int[capacity];
     }
 
     int size() {
@@ -31,8 +47,8 @@ final class ArrivedKeys {
 
     /** Adds the key at offset {@code at}; returns whether it is new. */
     boolean add(long[] keys, int at, long hash) {
-        int slot = slot(keys, at, hash);
-        if (isKey(slot)) {
+        int slot = findSlot(keys, at, hash);
+        if (isOccupied(slot)) {
             return false;
         }
         put(slot, keys, at, ++size);
@@ -43,69 +59,73 @@ final class ArrivedKeys {
     }
 
     /** Whether the slot is occupied. The arrival number is read only if the key is zero. */
-    private boolean isKey(int slot) {
-        boolean plain = width == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
-        return plain || numbers[slot] != 0;
+    private boolean isOccupied(int slot) {
+        boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
+        return hasNonZeroKey || arrivalNumbers[slot] != 0;
     }
 
     /** The arrival number of the key at offset {@code at}, or -1. */
-    private int number(long[] keys, int at) {
-        return numbers[slot(keys, at, Hash.at(keys, at, width))] - 1;
+    private int arrivalNumberOf(long[] keys, int at) {
+        return arrivalNumbers[findSlot(keys, at, Hash.at(keys, at, keyWords))] - 1;
     }
 
-    private static int home(long hash, int capacity) {
+    /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
+    private static int homeSlot(long hash, int capacity) {
         return (int) ((hash & 0xFFFFFFFFL) * capacity >>> 32);
     }
 
     /** The slot of the key, or the free one where it goes. */
-    private int slot(long[] keys, int at, long hash) {
-        return width == 1 ? slot(keys[at], hash) : slot(keys[at], keys[at + 1], hash);
+    private int findSlot(long[] keys, int at, long hash) {
+        return keyWords == 1 ? findSlot(keys[at], hash) : findSlot(keys[at], keys[at + 1], hash);
     }
 
-    private int slot(long key, long hash) {
+    /** Probes for a key of one word. */
+    private int findSlot(long key, long hash) {
         long[] table = slots;
         int max = capacity;
-        int slot = home(hash, max);
+        int slot = homeSlot(hash, max);
         long occupant = table[slot];
-        while (occupant != key && (occupant != 0 || numbers[slot] != 0)) {
+        // Zero is a valid key, so a slot is free only if its arrival number is zero too.
+        while (occupant != key && (occupant != 0 || arrivalNumbers[slot] != 0)) {
             slot = slot + 1 == max ? 0 : slot + 1;
             occupant = table[slot];
         }
         return slot;
     }
 
-    private int slot(long hi, long lo, long hash) {
+    /** Probes for a key of two words. */
+    private int findSlot(long hi, long lo, long hash) {
         long[] table = slots;
         int max = capacity;
-        int slot = home(hash, max);
-        while ((table[2 * slot] != hi || table[2 * slot + 1] != lo)
-                && ((table[2 * slot] | table[2 * slot + 1]) != 0 || numbers[slot] != 0)) {
+        int slot = homeSlot(hash, max);
+        while (isOccupied(slot) && (table[2 * slot] != hi || table[2 * slot + 1] != lo)) {
             slot = slot + 1 == max ? 0 : slot + 1;
         }
         return slot;
     }
 
     private void put(int slot, long[] keys, int at, int number) {
-        numbers[slot] = number;
-        slots[slot * width] = keys[at];
-        if (width == 2) {
+        arrivalNumbers[slot] = number;
+        slots[slot * keyWords] = keys[at];
+        if (keyWords == 2) {
             slots[2 * slot + 1] = keys[at + 1];
         }
     }
 
+    /** Doubles the capacity, and inserts all keys again. */
     private void grow() {
         long wanted = 2L * capacity;
-        if (wanted * width > MAX_WORDS) {
+        if (wanted * keyWords > MAX_WORDS) {
             throw new IllegalStateException("a partition has too many states: use more shards");
         }
         long[] oldSlots = slots;
-        int[] oldNumbers = numbers;
+        int[] oldNumbers = arrivalNumbers;
         capacity = (int) wanted;
-        slots = new long[capacity * width];
-        numbers = new int[capacity];
+        slots = new long[capacity * keyWords];
+        arrivalNumbers = new int[capacity];
         for (int i = 0; i < oldNumbers.length; i++) {
             if (oldNumbers[i] != 0) {
-                put(slot(oldSlots, i * width, Hash.at(oldSlots, i * width, width)), oldSlots, i * width, oldNumbers[i]);
+                put(findSlot(oldSlots, i * keyWords, Hash.at(oldSlots, i * keyWords, keyWords)), oldSlots, i * keyWords, oldNumbers[i]);
             }
         }
     }
@@ -114,8 +134,8 @@ final class ArrivedKeys {
     BitSet in(long[][] runs) {
         BitSet found = new BitSet(size);
         for (long[] run : runs) {
-            for (int at = 0; size > 0 && at < run.length; at += width) {
-                int number = number(run, at);
+            for (int at = 0; size > 0 && at < run.length; at += keyWords) {
+                int number = arrivalNumberOf(run, at);
                 if (number >= 0) {
                     found.set(number);
                 }
@@ -126,16 +146,17 @@ final class ArrivedKeys {
 
     /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
     long[] runWithout(BitSet duplicates) {
-        long[] run = new long[(size - duplicates.cardinality()) * width];
-        int n = 0;
+        long[] run = new long[(size - duplicates.cardinality()) * keyWords];
+        int runSize = 0;
         for (int slot = 0; slot < capacity; slot++) {
             if (!isWrapped(slot)) {
-                n = insert(run, n, slot, duplicates);
+                runSize = insertSorted(run, runSize, slot, duplicates);
             }
         }
-        for (int slot = 0; numbers[slot] != 0; slot++) {
+        // A key that wrapped around sits at the start of the table, but belongs at the end of the run.
+        for (int slot = 0; arrivalNumbers[slot] != 0; slot++) {
             if (isWrapped(slot)) {
-                n = insert(run, n, slot, duplicates);
+                runSize = insertSorted(run, runSize, slot, duplicates);
             }
         }
         return run;
@@ -143,63 +164,70 @@ final class ArrivedKeys {
 
     /** Whether probing for the key in this slot wrapped around the end of the table. */
     private boolean isWrapped(int slot) {
-        return numbers[slot] != 0 && home(Hash.at(slots, slot * width, width), capacity) > slot;
+        return arrivalNumbers[slot] != 0 && homeSlot(Hash.at(slots, slot * keyWords, keyWords), capacity) > slot;
     }
 
-    /** One step of insertion sort, which is cheap on almost sorted input. */
-    private int insert(long[] run, int n, int slot, BitSet duplicates) {
-        if (numbers[slot] == 0 || duplicates.get(numbers[slot] - 1)) {
-            return n;
+    /**
+     * Inserts the key in a slot into the run, unless the slot is free or the key is a duplicate. This is one step of
+     * insertion sort, which is cheap on almost sorted input. Returns the new number of keys in the run.
+     */
+    private int insertSorted(long[] run, int runSize, int slot, BitSet duplicates) {
+        if (arrivalNumbers[slot] == 0 || duplicates.get(arrivalNumbers[slot] - 1)) {
+            return runSize;
         }
-        int at = n;
-        while (at > 0 && compare(run, (at - 1) * width, slots, slot * width, width) > 0) {
-            System.arraycopy(run, (at - 1) * width, run, at * width, width);
+        int at = runSize;
+        while (at > 0 && compare(run, (at - 1) * keyWords, slots, slot * keyWords, keyWords) > 0) {
+            System.arraycopy(run, (at - 1) * keyWords, run, at * keyWords, keyWords);
             at--;
         }
-        System.arraycopy(slots, slot * width, run, at * width, width);
-        return n + 1;
+        System.arraycopy(slots, slot * keyWords, run, at * keyWords, keyWords);
+        return runSize + 1;
     }
 
     /** The order of runs: by the part of the hash that chooses the slot, then by key. */
-    private static int compare(long[] a, int i, long[] b, int j, int width) {
-        int c = Integer.compareUnsigned((int) Hash.at(a, i, width), (int) Hash.at(b, j, width));
-        if (c != 0) {
-            return c;
+    private static int compare(long[] a, int i, long[] b, int j, int keyWords) {
+        int comparison = Integer.compareUnsigned((int) Hash.at(a, i, keyWords), (int) Hash.at(b, j, keyWords));
+        if (comparison != 0) {
+            return comparison;
         }
-        c = Long.compare(a[i], b[j]);
-        return c != 0 || width == 1 ? c : Long.compare(a[i + 1], b[j + 1]);
+        comparison = Long.compare(a[i], b[j]);
+        return comparison != 0 || keyWords == 1 ? comparison : Long.compare(a[i + 1], b[j + 1]);
     }
 
     /** Merges two disjoint sorted runs. */
-    static long[] merged(long[] a, long[] b, int width) {
+    static long[] merged(long[] a, long[] b, int keyWords) {
         long[] merged = new long[a.length + b.length];
         int i = 0;
         int j = 0;
-        for (int at = 0; at < merged.length; at += width) {
-            if (j == b.length || i < a.length && compare(a, i, b, j, width) < 0) {
-                System.arraycopy(a, i, merged, at, width);
-                i += width;
+        for (int at = 0; at < merged.length; at += keyWords) {
+            if (j == b.length || i < a.length && compare(a, i, b, j, keyWords) < 0) {
+                System.arraycopy(a, i, merged, at, keyWords);
+                i += keyWords;
             } else {
-                System.arraycopy(b, j, merged, at, width);
-                j += width;
+                System.arraycopy(b, j, merged, at, keyWords);
+                j += keyWords;
             }
         }
         return merged;
     }
 
-    /** Appends a sorted run, merging runs of similar size to keep their number low. */
-    static long[][] with(long[][] runs, long[] more, int width) {
+    /**
+     * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
+     * merged. The lengths thus fall geometrically, and the runs stay few.
+     */
+    static long[][] with(long[][] runs, long[] more, int keyWords) {
         long[] last = more;
-        int n = runs.length;
-        while (n > 0 && runs[n - 1].length <= 2 * (long) last.length) {
-            last = merged(runs[--n], last, width);
+        int keptRuns = runs.length;
+        while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {
+            keptRuns--;
+            last = merged(runs[keptRuns], last, keyWords);
         }
         if (last.length == 0) {
             return runs;
         }
-        long[][] extended = new long[n + 1][];
-        System.arraycopy(runs, 0, extended, 0, n);
-        extended[n] = last;
+        long[][] extended = new long[keptRuns + 1][];
+        System.arraycopy(runs, 0, extended, 0, keptRuns);
+        extended[keptRuns] = last;
         return extended;
     }
 }

@@ -2,43 +2,73 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.Arrays;
 
-/** Per-thread worker: expands frontier chunks, gathers statistics and sorts the successors by partition. */
+/**
+ * Expands one chunk of the frontier at a time, for one thread. A chunk is an array of consecutive encoded states.
+ *
+ * <p>For each state, this class calls the model's {@link Expander}, and is itself the {@link Sink} that receives the
+ * successors. It counts the transitions, records violations, drops most duplicates, and collects the remaining
+ * successors. At the end of the chunk it sorts them by hash partition into a {@link Successors} batch, which
+ * {@link SliceWork} sends to the slices that own them.
+ */
 final class Expansion implements Sink {
-    private static final int RECENT = 1 << 13;
+    private static final int RECENT_SLOTS = 1 << 13;
 
+    private static final int INITIAL_CAPACITY = 1 << 10;
+    
     private final Expander expander;
     private final Violations violations;
     private final Tally tally;
-    private final int width;
+
+    /** The length of a key in longs: 1 or 2. */
+    private final int keyWords;
+
+    /** The model's {@link Model#payloadWords}: 0 if a state is its own key, else a length or {@code VARIABLE}. */
     private final int payloadWords;
+
+    /** Log2 of the number of partitions. */
     private final int partitionBits;
-    private final int[] histogram;
-    private final long[] recent;
-    private final long[] seenIn;
+
+    private final int[] countByPartition;
+
+    /** A direct-mapped cache of the keys that this chunk has produced, to drop duplicates early. */
+    private final long[] recentKeys;
+
+    /** For each action, the {@link #stateSerial} of the last state in which it was taken. */
+    private final long[] lastCountedState;
+
+    // The successors collected so far, in parallel arrays. An origin is packed by Successors.origin.
     private long[] keys;
     private long[] origins;
-    private int[] offsets;
-    private int count;
-    private Successors out;
-    private long first;
+    private int[] payloadOffsets;
+    private int successorCount;
+    private Successors batchInProgress;
+
+    /** The position of the chunk's first state in its level. */
+    private long firstPosition;
+
+    /** The index in the chunk of the state that is being expanded. */
     private int parent;
-    private int ordinal;
-    private long stamp;
+
+    /** The number of transitions that this state has emitted so far. */
+    private int nextOrdinal;
+
+    /** Grows by one with each expanded state, so that an action counts as enabled once per state. */
+    private long stateSerial;
 
     Expansion(Model model, int partitionBits, Violations violations) {
         this.expander = model.expander();
         this.violations = violations;
-        this.width = model.keys().words();
+        this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
         this.partitionBits = partitionBits;
-        this.histogram = new int[1 << partitionBits];
-        this.recent = new long[RECENT * width];
+        this.countByPartition = new int[1 << partitionBits];
+        this.recentKeys = new long[RECENT_SLOTS * keyWords];
         this.tally = new Tally(model.actions().size(), model.counters().size());
-        this.seenIn = new long[model.actions().size()];
-        this.keys = new long[width << 10];
-        this.origins = new long[1 << 10];
-        this.offsets = new int[payloadWords == 0 ? 0 : 1 << 10];
-        this.out = new Successors(width, payloadWords != 0);
+        this.lastCountedState = new long[model.actions().size()];
+        this.keys = new long[keyWords * INITIAL_CAPACITY];
+        this.origins = new long[INITIAL_CAPACITY];
+        this.payloadOffsets = new int[payloadWords == 0 ? 0 : INITIAL_CAPACITY];
+        this.batchInProgress = new Successors(keyWords, payloadWords != 0);
     }
 
     Tally tally() {
@@ -58,8 +88,10 @@ final class Expansion implements Sink {
         begin(batch, position);
         int at = 0;
         for (int i = 0; i < states; i++) {
+            // A state without a payload is its one-word key.
             int length = payloadWords > 0 ? payloadWords : 1;
             if (payloadWords == Model.VARIABLE) {
+                // A state of variable length is preceded by its length.
                 length = (int) words[at++];
             }
             if (!expand(i, words, at, length)) {
@@ -70,58 +102,59 @@ final class Expansion implements Sink {
         finish();
     }
 
+    /** Expands the state with this index in the chunk. Returns false if the state itself violates a property. */
     private boolean expand(int state, long[] words, int at, int length) {
         expander.load(words, at, length);
         if (expander.violation() != null) {
-            violations.badState(first + state);
+            violations.badState(firstPosition + state);
             return false;
         }
         parent = state;
-        ordinal = 0;
-        stamp++;
+        nextOrdinal = 0;
+        stateSerial++;
         expander.expand(this);
-        if (ordinal > Successors.MAX_ORDINALS) {
+        if (nextOrdinal > Successors.MAX_ORDINALS) {
             throw new IllegalStateException("a state has more than " + Successors.MAX_ORDINALS + " successors");
         }
-        tally.transitions += ordinal;
+        tally.transitions += nextOrdinal;
         return true;
     }
 
     private void begin(Successors batch, long firstParent) {
-        out = batch;
-        out.begin(firstParent);
-        first = firstParent;
+        batchInProgress = batch;
+        batchInProgress.begin(firstParent);
+        firstPosition = firstParent;
         parent = 0;
-        ordinal = 0;
-        count = 0;
-        Arrays.fill(histogram, 0);
-        Arrays.fill(recent, 0);
+        nextOrdinal = 0;
+        successorCount = 0;
+        Arrays.fill(countByPartition, 0);
+        Arrays.fill(recentKeys, 0);
     }
 
     private void finish() {
-        out.fill(keys, origins, offsets, count, histogram, partitionBits);
+        batchInProgress.fill(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
     }
 
     @Override
     public void next(int action, long key) {
-        int nth = ordinal++;
-        cover(action);
+        int successorOrdinal = nextOrdinal++;
+        countTransition(action);
         long hash = Hash.of(key);
         // A duplicate within a chunk is safe to drop: the earlier copy arrives first. Zero marks an empty slot, so a
         // zero key is never dropped.
-        int slot = (int) hash & RECENT - 1;
-        if (recent[slot] == key && key != 0) {
+        int slot = (int) hash & (RECENT_SLOTS - 1);
+        if (recentKeys[slot] == key && key != 0) {
             return;
         }
-        recent[slot] = key;
-        int n = count;
-        if (n == origins.length) {
+        recentKeys[slot] = key;
+        int index = successorCount;
+        if (index == origins.length) {
             grow();
         }
-        keys[n] = key;
-        origins[n] = Successors.origin(parent, nth, action);
-        histogram[Hash.partition(hash, partitionBits)]++;
-        count = n + 1;
+        keys[index] = key;
+        origins[index] = Successors.origin(parent, successorOrdinal, action);
+        countByPartition[Hash.partition(hash, partitionBits)]++;
+        successorCount = index + 1;
     }
 
     /** @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs */
@@ -130,74 +163,76 @@ final class Expansion implements Sink {
         if (payloadWords >= 0 && length != payloadWords) {
             throw new IllegalArgumentException("a state of " + length + " words instead of " + payloadWords);
         }
-        int nth = ordinal++;
-        cover(action);
-        long hash = width == 1 ? Hash.of(lo) : Hash.of(hi, lo);
-        if (isRecent((int) hash & RECENT - 1, hi, lo)) {
+        int successorOrdinal = nextOrdinal++;
+        countTransition(action);
+        long hash = keyWords == 1 ? Hash.of(lo) : Hash.of(hi, lo);
+        if (isRecent((int) hash & (RECENT_SLOTS - 1), hi, lo)) {
             return;
         }
-        int n = count;
-        if (n == origins.length) {
+        int index = successorCount;
+        if (index == origins.length) {
             grow();
         }
-        if (width == 2) {
-            keys[2 * n] = hi;
-            keys[2 * n + 1] = lo;
+        if (keyWords == 2) {
+            keys[2 * index] = hi;
+            keys[2 * index + 1] = lo;
         } else {
-            keys[n] = lo;
+            keys[index] = lo;
         }
-        origins[n] = Successors.origin(parent, nth, action);
+        origins[index] = Successors.origin(parent, successorOrdinal, action);
         if (payloadWords != 0) {
-            offsets[n] = out.carry(words, from, length, payloadWords == Model.VARIABLE);
+            payloadOffsets[index] = batchInProgress.carry(words, from, length, payloadWords == Model.VARIABLE);
         }
-        histogram[Hash.partition(hash, partitionBits)]++;
-        count = n + 1;
+        countByPartition[Hash.partition(hash, partitionBits)]++;
+        successorCount = index + 1;
     }
 
+    /** Whether the cache slot holds this key already. Stores the key there in any case. */
     private boolean isRecent(int slot, long hi, long lo) {
-        if (width == 1) {
-            boolean same = recent[slot] == lo && lo != 0;
-            recent[slot] = lo;
+        if (keyWords == 1) {
+            boolean same = recentKeys[slot] == lo && lo != 0;
+            recentKeys[slot] = lo;
             return same;
         }
-        boolean same = recent[2 * slot] == hi && recent[2 * slot + 1] == lo && (hi | lo) != 0;
-        recent[2 * slot] = hi;
-        recent[2 * slot + 1] = lo;
+        boolean same = recentKeys[2 * slot] == hi && recentKeys[2 * slot + 1] == lo && (hi | lo) != 0;
+        recentKeys[2 * slot] = hi;
+        recentKeys[2 * slot + 1] = lo;
         return same;
     }
 
-    private void cover(int action) {
+    /** Counts the action as taken and, the first time in a state, as enabled. */
+    private void countTransition(int action) {
         tally.taken[action]++;
-        if (seenIn[action] != stamp) {
-            seenIn[action] = stamp;
+        if (lastCountedState[action] != stateSerial) {
+            lastCountedState[action] = stateSerial;
             tally.enabled[action]++;
         }
     }
 
     private void grow() {
         int size = origins.length + (origins.length >> 1);
-        keys = Arrays.copyOf(keys, size * width);
+        keys = Arrays.copyOf(keys, size * keyWords);
         origins = Arrays.copyOf(origins, size);
-        if (offsets.length > 0) {
-            offsets = Arrays.copyOf(offsets, size);
+        if (payloadOffsets.length > 0) {
+            payloadOffsets = Arrays.copyOf(payloadOffsets, size);
         }
     }
 
     @Override
     public void stays(int action) {
-        ordinal++;
-        cover(action);
+        nextOrdinal++;
+        countTransition(action);
     }
 
     @Override
     public void broken(int action, String property) {
-        violations.badStep(first + parent, ordinal++);
-        cover(action);
+        violations.badStep(firstPosition + parent, nextOrdinal++);
+        countTransition(action);
     }
 
     @Override
     public void stalls(String reason) {
-        violations.stalledState(first + parent);
+        violations.stalledState(firstPosition + parent);
     }
 
     @Override

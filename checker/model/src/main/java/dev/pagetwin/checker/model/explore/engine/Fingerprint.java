@@ -1,8 +1,9 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * A hash of words to 128 bits, for models whose states do not fit a key: the rounds of MurmurHash3 (x64, 128). Each
- * round is a bijection of the pair of lanes for a given pair of words, so states that differ in one word never collide.
+ * Hashes an encoded state to 128 bits with MurmurHash3 (x64, 128), whose constants these are. The hash serves as the
+ * key of a state that is too large to be its own key. Two states that differ in only one word never collide, because
+ * each round is a bijection. One instance is reused for many states, to avoid allocation.
  */
 public final class Fingerprint {
     private static final long C1 = 0x87C37B91114253D5L;
@@ -25,8 +26,8 @@ public final class Fingerprint {
         }
         a = (a ^ length) + (b ^ length);
         b = (b ^ length) + a;
-        a = finish(a);
-        b = finish(b);
+        a = finalMix(a);
+        b = finalMix(b);
         hi = a + b;
         lo = b + hi;
     }
@@ -46,7 +47,7 @@ public final class Fingerprint {
         return Math.min(1, Math.scalb((double) states * states, -129));
     }
 
-    private static long finish(long h) {
+    private static long finalMix(long h) {
         long x = (h ^ h >>> 33) * 0xFF51AFD7ED558CCDL;
         x = (x ^ x >>> 33) * 0xC4CEB9FE1A85EC53L;
         return x ^ x >>> 33;

@@ -26,6 +26,6 @@ final class Hash {
 
     /** The partition of a hash. Shifts twice, because a shift by 64 is a no-op in Java. */
     static int partition(long hash, int partitionBits) {
-        return (int) (hash >>> 1 >>> 63 - partitionBits);
+        return (int) ((hash >>> 1) >>> (63 - partitionBits));
     }
 }

@@ -3,19 +3,22 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * Parent links for the states of one partition and level: parent and successor index. Parents arrive in
- * ascending order, so delta encoding takes about two bytes per state, less than a key or payload. Traces can be
- * rebuilt without expanding whole levels again, and the search needs no lookups.
+ * The parent links of the states of one partition and level, from which {@link Tracer} rebuilds a trace. A link is the
+ * position of the state's parent in the previous level, and the state's ordinal among that parent's successors.
+ *
+ * <p>The links are stored in the order of their states, each as two varints: the distance from the previous link's
+ * parent, and the ordinal. Parents arrive in ascending order, so a link takes about two bytes.
  */
 final class Links {
     /** Room for two varints of 64 bits. */
     private static final int MAX_LINK_BYTES = 20;
 
+    /** The low bits of a position, which hold the index. The partition is above them. */
     private static final int INDEX_BITS = 40;
 
     private byte[] bytes;
     private int used;
-    private long last;
+    private long lastParent;
 
     Links() {
         this(new byte[64], 0);
@@ -40,20 +43,21 @@ final class Links {
     }
 
     static long index(long position) {
-        return position & (1L << INDEX_BITS) - 1;
+        return position & ((1L << INDEX_BITS) - 1);
     }
 
     void add(long parent, int ordinal) {
         if (used + MAX_LINK_BYTES > bytes.length) {
             bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L));
         }
-        put(parent - last);
-        put(ordinal);
+        putVarint(parent - lastParent);
+        putVarint(ordinal);
 
-        last = parent;
+        lastParent = parent;
     }
 
-    private void put(long value) {
+    /** Appends a number with 7 bits per byte, lowest first. The top bit of a byte says that another follows. */
+    private void putVarint(long value) {
         long rest = value;
         while (rest >>> 7 != 0) {
             bytes[used++] = (byte) (rest | 0x80);
@@ -93,13 +97,13 @@ final class Links {
             if (at == end) {
                 return false;
             }
-            parent += get();
-            ordinal = (int) get();
+            parent += readVarint();
+            ordinal = (int) readVarint();
 
             return true;
         }
 
-        private long get() {
+        private long readVarint() {
             long value = 0;
             for (int shift = 0; ; shift += 7) {
                 byte b = bytes[at++];

@@ -13,27 +13,34 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Breadth-first search of all reachable states of a {@link Model}, in this process. Each thread owns one {@link Slice}.
- * For each level, all threads expand their slices into messages, and then accept the messages sent to them.
+ * Breadth-first search of all reachable states of a {@link Model}, on the threads of this process.
+ *
+ * <p>The states are divided among the threads by their hashes; a thread's share is a {@link Slice}. Each level has two
+ * phases, and all threads finish one before the next begins:
+ *
+ * <ol>
+ *   <li>Expand: each thread computes the successors of its frontier, and sends them to the inboxes of their owners.
+ *   <li>Accept: each thread reads its inbox, and makes the states that it has not visited its next frontier.
+ * </ol>
  */
 public final class Search {
     /** The same number of partitions as on Spark, so that both choose the same one of several shortest traces. */
     static final int PARTITIONS = 64;
 
-    private static final long REPORT_NANOS = 200_000_000;
+    private static final long REPORT_INTERVAL_NANOS = 200_000_000;
 
     private final Options options;
-    private final SlicedSearch totals;
+    private final SlicedSearch coordinator;
     private final List<SliceThread> threads = new ArrayList<>();
 
-    /** The bytes of all slices, parent links and messages. */
+    /** The memory that all slices, parent links and messages take, in bytes. */
     private final AtomicLong bytes = new AtomicLong();
 
     private long lastReport = System.nanoTime();
     private volatile boolean violated;
 
     /** Why the search must end early, or null. */
-    private volatile @Nullable String limit;
+    private volatile @Nullable String stopReason;
 
     /** @throws IllegalArgumentException if the model has too many actions, or fingerprints without payloads */
     public Search(Model model, Options options) {
@@ -44,7 +51,7 @@ public final class Search {
             throw new IllegalArgumentException("more than " + Model.MAX_ACTIONS + " actions");
         }
         this.options = options;
-        this.totals = new SlicedSearch(model, options.observer());
+        this.coordinator = new SlicedSearch(model, options.observer());
         int slices = Math.min(options.workers(), PARTITIONS);
         for (int number = 0; number < slices; number++) {
             threads.add(new SliceThread(new SliceWork(model, PARTITIONS, slices), number));
@@ -59,24 +66,24 @@ public final class Search {
         try (WorkerPool pool = new WorkerPool(threads.size())) {
             threads.get(0).work.initial().forEach(this::send);
             acceptLevel(pool);
-            while (totals.hasMore()) {
+            while (coordinator.hasMore()) {
                 expandLevel(pool);
-                String reason = limit;
+                String reason = stopReason;
                 if (reason != null && !violated) {
-                    return totals.stallOr(totals.incomplete(reason), this::origin);
+                    return coordinator.stallOr(coordinator.incomplete(reason), this::origin);
                 }
                 acceptLevel(pool);
             }
-            return totals.outcome(this::origin);
+            return coordinator.outcome(this::origin);
         } catch (OutOfMemoryError e) {
             threads.clear();
-            return totals.incomplete(outOfMemory());
+            return coordinator.incomplete(outOfMemory());
         }
     }
 
     private void expandLevel(WorkerPool pool) {
         for (SliceThread thread : threads) {
-            thread.outbox = thread.work.expand(thread.slice, totals.depth(), thread.sent);
+            thread.outbox = thread.work.expand(thread.slice, coordinator.depth(), thread.sent);
         }
         pool.run(this::expand);
         if (violated) {
@@ -85,6 +92,7 @@ public final class Search {
         }
     }
 
+    /** Expands the slice of one thread. Once a violation is found, the limits no longer stop it. */
     private void expand(int number) {
         SliceThread thread = threads.get(number);
         while ((violated || isWithinLimits()) && thread.outbox.hasNext()) {
@@ -92,20 +100,21 @@ public final class Search {
             if (thread.work.foundViolation()) {
                 violated = true;
             }
-            if (number == 0 && System.nanoTime() - lastReport > REPORT_NANOS) {
+            if (number == 0 && System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS) {
                 lastReport = System.nanoTime();
-                totals.report(bytes.get());
+                coordinator.report(bytes.get());
             }
         }
     }
 
+    /** Checks for an interrupt and for the memory limit, and records either in {@link #stopReason}. */
     private boolean isWithinLimits() {
         if (options.stop().requested()) {
-            limit = "interrupted";
+            stopReason = "interrupted";
         } else if (bytes.get() > options.memory()) {
-            limit = outOfMemory();
+            stopReason = outOfMemory();
         }
-        return limit == null;
+        return stopReason == null;
     }
 
     private static String outOfMemory() {
@@ -128,9 +137,10 @@ public final class Search {
         bytes.set(threads.stream()
                 .mapToLong(thread -> thread.slice.bytes() + thread.olderLinkBytes)
                 .sum());
-        totals.take(threads.stream().map(thread -> thread.slice.summary()).toList());
+        coordinator.take(threads.stream().map(thread -> thread.slice.summary()).toList());
     }
 
+    /** Looks up the parent link of a state, for the trace. */
     private Origins.Origin origin(int level, long position) {
         SliceThread owner = threads.get(Slice.holding(position, threads.size(), PARTITIONS));
         return Slice.origin(owner.linksByLevel.get(level), position, threads.size(), PARTITIONS);
@@ -142,9 +152,16 @@ public final class Search {
         private final SentKeys sent;
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
+
+        /** The parent links of every level so far, since a slice holds only those of its frontier. */
         private final List<byte[][]> linksByLevel = new ArrayList<>();
+
+        /** The messages still to be sent. Advancing this iterator does the expansion. */
         private Iterator<ShuffleMessage> outbox = Collections.emptyIterator();
+
         private Slice slice;
+
+        /** The memory taken by the links of the levels before the current slice. */
         private long olderLinkBytes;
 
         SliceThread(SliceWork work, int number) {
@@ -153,6 +170,7 @@ public final class Search {
             this.slice = work.empty(number);
         }
 
+        /** Builds the next slice from the messages in the inbox. */
         void accept() {
             for (byte[] links : slice.links()) {
                 olderLinkBytes += links.length;

@@ -1,28 +1,31 @@
 package dev.pagetwin.checker.model.explore.engine;
 
 /**
- * A shuffle message for one {@link Slice}.
+ * A batch of successor states, or a report, on its way to one {@link Slice}. "Shuffle" is Spark's word for this
+ * exchange between all slices. The sequence number of a batch is the position of the first state that it was expanded
+ * from.
  *
  * @param address the destination slice in the upper bits, the sequence number in the lower; messages must be processed
  *     in address order
  * @param words the message body
  */
 public record ShuffleMessage(long address, long[] words) {
-    private static final int PLACE_BITS = 52;
+    private static final int SEQUENCE_BITS = 52;
 
     /** The sequence number of the {@link SliceReport}, which follows all successors. */
-    static final long LAST = (1L << PLACE_BITS) - 1;
+    static final long LAST = (1L << SEQUENCE_BITS) - 1;
 
     /** The address of a message for a slice, with its sequence number. */
-    public static long address(int slice, long place) {
-        return (long) slice << PLACE_BITS | place;
+    public static long address(int slice, long sequenceNumber) {
+        return (long) slice << SEQUENCE_BITS | sequenceNumber;
     }
 
     /** The destination slice of an address. */
     public static int slice(long address) {
-        return (int) (address >>> PLACE_BITS);
+        return (int) (address >>> SEQUENCE_BITS);
     }
 
+    /** The sequence number of an address. */
     static long place(long address) {
         return address & LAST;
     }

@@ -7,49 +7,72 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * One shard of a search: an immutable snapshot of consecutive hash partitions between two levels. Holds the
- * visited keys as sorted runs, the frontier in chunks, its parent links and statistics. A slice depends only on the
- * previous slice and the messages received, so a lost one can be recomputed.
+ * One shard of a search: all that is known, between two levels, about the states in a range of hash partitions. One
+ * thread or Spark task owns a slice.
+ *
+ * <p>A slice holds the keys of all its visited states, its part of the frontier (the states to expand next), the links
+ * from those to their parents, and statistics. {@link SliceWork} fills it, and it does not change afterwards. It
+ * depends only on the previous slice and the messages received, so Spark can recompute a lost one.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
 
     /** Length of the summary header: frontier size and bytes used. */
     static final int HEAD = 2;
+    
+    /** The index in a summary of the number of frontier states. */
+    static final int SUMMARY_STATES = 0;
+    
+    /** The index in a summary of the bytes used. */
+    static final int SUMMARY_BYTES = 1;
 
     int number;
-    int from;
-    long[][][] runs = {};
-    long[] firsts = {};
-    int[] records = {};
-    long[][] words = {};
+    int firstPartition;
+
+    /** For each partition, the keys of the visited states, as a few sorted arrays; see {@link ArrivedKeys}. */
+    long[][][] visitedRuns = {};
+
+    /** For each of the {@link #chunks}, the {@link Links#position} of its first state. */
+    long[] chunkPositions = {};
+
+    /** For each of the {@link #chunks}, the number of its states. */
+    int[] chunkSizes = {};
+
+    /** The frontier. A chunk is an array of consecutive encoded states of one partition. */
+    long[][] chunks = {};
+
+    /** For each partition, the encoded {@link Links} from its frontier states to their parents. */
     byte[][] links = {};
-    long[] fresh = {};
+
+    /** For each action, the number of frontier states that were first reached through it. */
+    long[] newStatesByAction = {};
+
+    /** The {@link SliceReport} from expanding the previous slice; empty if there was none. */
     long[] report = {};
 
     /** The serializer needs a constructor without arguments. */
     private Slice() {}
 
-    /** An empty slice whose first partition is {@code from}. */
-    Slice(int number, int from, int partitions, int actions) {
+    /** An empty slice whose first partition is {@code firstPartition}. */
+    Slice(int number, int firstPartition, int partitions, int actions) {
         this.number = number;
-        this.from = from;
-        this.runs = new long[partitions][][];
-        Arrays.fill(runs, new long[0][]);
+        this.firstPartition = firstPartition;
+        this.visitedRuns = new long[partitions][][];
+        Arrays.fill(visitedRuns, new long[0][]);
         this.links = new byte[partitions][0];
-        this.fresh = new long[actions];
+        this.newStatesByAction = new long[actions];
     }
 
     /** Memory use in bytes. */
     long bytes() {
         long bytes = 0;
-        for (long[][] partitionRuns : runs) {
+        for (long[][] partitionRuns : visitedRuns) {
             for (long[] run : partitionRuns) {
-                bytes += 8L * run.length;
+                bytes += (long) Long.BYTES * run.length;
             }
         }
-        for (long[] chunk : words) {
-            bytes += 8L * chunk.length;
+        for (long[] chunk : chunks) {
+            bytes += (long) Long.BYTES * chunk.length;
         }
         for (byte[] linkChunk : links) {
             bytes += linkChunk.length;
@@ -72,29 +95,35 @@ public final class Slice implements Serializable {
         int size = links.length / factor;
         List<Slice> parts = new ArrayList<>();
         for (int i = 0; i < factor; i++) {
-            Slice part = new Slice(number * factor + i, from + i * size, size, fresh.length);
-            part.runs = Arrays.stream(runs, i * size, (i + 1) * size).toArray(long[][][]::new);
-            int[] chunks = IntStream.range(0, firsts.length)
-                    .filter(chunk -> (Links.partition(firsts[chunk]) - from) / size == part.number % factor)
+            Slice part = new Slice(number * factor + i, firstPartition + i * size, size, newStatesByAction.length);
+            part.visitedRuns = Arrays.stream(visitedRuns, i * size, (i + 1) * size).toArray(long[][][]::new);
+            int[] own = IntStream.range(0, chunks.length)
+                    .filter(chunk -> part.owns(Links.partition(chunkPositions[chunk])))
                     .toArray();
-            part.firsts =
-                    Arrays.stream(chunks).mapToLong(chunk -> firsts[chunk]).toArray();
-            part.records = Arrays.stream(chunks).map(chunk -> records[chunk]).toArray();
-            part.words = Arrays.stream(chunks).mapToObj(chunk -> words[chunk]).toArray(long[][]::new);
+            part.chunkPositions = Arrays.stream(own).mapToLong(chunk -> chunkPositions[chunk]).toArray();
+            part.chunkSizes = Arrays.stream(own).map(chunk -> chunkSizes[chunk]).toArray();
+            part.chunks = Arrays.stream(own).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
             parts.add(part);
         }
         return parts;
     }
 
-    /** The statistics that {@link SlicedSearch} aggregates. */
+    private boolean owns(int partition) {
+        return partition >= firstPartition && partition < firstPartition + links.length;
+    }
+    
+    /**
+     * The statistics that {@link SlicedSearch} adds up, as one array that Spark can send: the header, then
+     * {@link #newStatesByAction}, then the {@link #report}.
+     */
     public long[] summary() {
-        long[] summary = new long[HEAD + fresh.length + report.length];
-        for (int n : records) {
-            summary[0] += n;
+        long[] summary = new long[HEAD + newStatesByAction.length + report.length];
+        for (int states : chunkSizes) {
+            summary[SUMMARY_STATES] += states;
         }
-        summary[1] = bytes();
-        System.arraycopy(fresh, 0, summary, HEAD, fresh.length);
-        System.arraycopy(report, 0, summary, HEAD + fresh.length, report.length);
+        summary[SUMMARY_BYTES] = bytes();
+        System.arraycopy(newStatesByAction, 0, summary, HEAD, newStatesByAction.length);
+        System.arraycopy(report, 0, summary, HEAD + newStatesByAction.length, report.length);
         return summary;
     }
 
@@ -121,8 +150,8 @@ public final class Slice implements Serializable {
     /** Looks up a state's parent in the links of its slice. */
     public static Origins.Origin origin(byte[][] links, long position, int slices, int partitions) {
         int partition = Links.partition(position);
-        Links.Reader reader = Links.of(links[partition - first(of(partition, slices, partitions), slices, partitions)])
-                .reader();
+        int firstOfSlice = first(of(partition, slices, partitions), slices, partitions);
+        Links.Reader reader = Links.of(links[partition - firstOfSlice]).reader();
         for (long i = Links.index(position); i >= 0; i--) {
             reader.next();
         }

@@ -2,23 +2,33 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.Arrays;
 
-/** Encodes the statistics and violations from expanding one slice as 64-bit words. */
+/**
+ * Encodes the statistics and violations from expanding one {@link Slice} as an array of longs, so that they travel like
+ * any other message. The array has a header, then for each action the states in which it was enabled, then for each
+ * action the times it was taken, then the model's counters.
+ */
 final class SliceReport {
-    private static final int HEAD = 5;
+    // The fields of the header. States are given by their positions in the level.
+    private static final int TRANSITIONS = 0;
+    private static final int BAD_STATE = 1;
+    private static final int BAD_STEP_PARENT = 2;
+    private static final int BAD_STEP_ORDINAL = 3;
+    private static final int STALLED_STATE = 4;
+    private static final int HEADER_WORDS = 5;
 
     private SliceReport() {}
 
     static long[] of(Tally tally, Violations violations) {
         int actions = tally.enabled.length;
-        long[] words = new long[HEAD + 2 * actions + tally.counters.length];
-        words[0] = tally.transitions;
-        words[1] = violations.state();
-        words[2] = violations.step();
-        words[3] = violations.ordinal();
-        words[4] = violations.stalled();
-        System.arraycopy(tally.enabled, 0, words, HEAD, actions);
-        System.arraycopy(tally.taken, 0, words, HEAD + actions, actions);
-        System.arraycopy(tally.counters, 0, words, HEAD + 2 * actions, tally.counters.length);
+        long[] words = new long[HEADER_WORDS + 2 * actions + tally.counters.length];
+        words[TRANSITIONS] = tally.transitions;
+        words[BAD_STATE] = violations.state();
+        words[BAD_STEP_PARENT] = violations.step();
+        words[BAD_STEP_ORDINAL] = violations.ordinal();
+        words[STALLED_STATE] = violations.stalled();
+        System.arraycopy(tally.enabled, 0, words, HEADER_WORDS, actions);
+        System.arraycopy(tally.taken, 0, words, HEADER_WORDS + actions, actions);
+        System.arraycopy(tally.counters, 0, words, HEADER_WORDS + 2 * actions, tally.counters.length);
         return words;
     }
 
@@ -28,15 +38,15 @@ final class SliceReport {
             return;
         }
         int actions = tally.enabled.length;
-        tally.transitions += words[from];
-        if (Violations.isSome(words[from + 1])) {
-            violations.badState(words[from + 1]);
+        tally.transitions += words[from + TRANSITIONS];
+        if (Violations.isSome(words[from + BAD_STATE])) {
+            violations.badState(words[from + BAD_STATE]);
         }
-        if (Violations.isSome(words[from + 2])) {
-            violations.badStep(words[from + 2], (int) words[from + 3]);
+        if (Violations.isSome(words[from + BAD_STEP_PARENT])) {
+            violations.badStep(words[from + BAD_STEP_PARENT], (int) words[from + BAD_STEP_ORDINAL]);
         }
-        violations.stalledState(words[from + 4]);
-        int at = from + HEAD;
+        violations.stalledState(words[from + STALLED_STATE]);
+        int at = from + HEADER_WORDS;
         Totals.add(tally.enabled, Arrays.copyOfRange(words, at, at + actions));
         Totals.add(tally.taken, Arrays.copyOfRange(words, at + actions, at + 2 * actions));
         Totals.add(tally.counters, Arrays.copyOfRange(words, at + 2 * actions, words.length));

@@ -10,26 +10,44 @@ import java.util.NoSuchElementException;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The two phases of a search level: expand a {@link Slice} into messages, and build the next slice from the
- * messages received. Both depend only on their arguments. Neither thread-safe nor reentrant.
+ * Does the work of one search level for a {@link Slice}, the share of the state space that one thread or Spark task
+ * owns. A level has two phases:
+ *
+ * <ol>
+ *   <li>{@link #expand} computes the successors of the slice's frontier. It packs them into messages for the slices
+ *       that own them; the hash of a state's key decides its partition, and so its slice.
+ *   <li>{@link #accept} reads the messages that a slice has received, drops the states that were visited before, and
+ *       builds the next slice. Its frontier consists of the remaining states.
+ * </ol>
+ *
+ * <p>{@link SuccessorMessage} defines the format of the messages, and {@link PartitionInbox} finds the new states.
+ *
+ * <p>Both phases depend only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
  */
 public final class SliceWork {
-    /** Frontier chunk size in words: trades message overhead against memory use. */
-    private static final int CHUNK_WORDS = 1 << 13;
+    
 
     /** The number of received words to buffer before processing them. */
-    private static final int MAIL_WORDS = 1 << 21;
+    private static final int MAX_BUFFERED_WORDS = 1 << 21;
 
     private final Model model;
     private final int partitions;
     private final int partitionBits;
     private final int slices;
-    private final int width;
+
+    /** The length of a key in longs: 1 or 2. */
+    private final int keyWords;
+
+    /** The model's {@link Model#payloadWords}: 0 if a state is its own key, else a length or {@code VARIABLE}. */
     private final int payloadWords;
+
     private final Violations violations = new Violations();
     private final Expansion expansion;
-    private final Successors found;
-    private final long[] head;
+
+    /** The successors of the chunk that was expanded last. */
+    private final Successors successors;
+
+    
 
     /**
      * @param partitions a power of two; breaks ties between traces of equal length
@@ -44,11 +62,11 @@ public final class SliceWork {
         this.partitions = partitions;
         this.partitionBits = Integer.numberOfTrailingZeros(partitions);
         this.slices = slices;
-        this.width = model.keys().words();
+        this.keyWords = model.keys().words();
         this.payloadWords = model.payloadWords();
         this.expansion = new Expansion(model, partitionBits, violations);
-        this.found = new Successors(width, payloadWords != 0);
-        this.head = new long[width + 2];
+        this.successors = new Successors(keyWords, payloadWords != 0);
+        
     }
 
     /** The slice before the first level. */
@@ -58,17 +76,17 @@ public final class SliceWork {
         return new Slice(slice, from, end - from, model.actions().size());
     }
 
-    /** The initial states. */
+    /** The messages that carry the model's initial states to their slices. */
     public List<ShuffleMessage> initial() {
-        expansion.initial(found);
+        expansion.initial(successors);
         Deque<ShuffleMessage> messages = new ArrayDeque<>();
-        pack(messages);
+        packMessages(messages);
         return new ArrayList<>(messages);
     }
 
     /** An empty cache of sent keys for the slice. */
     public SentKeys sent(int slice) {
-        return new SentKeys(slice, width, partitions, SentKeys.mostBits(slices, width, partitions));
+        return new SentKeys(slice, keyWords, partitions, SentKeys.mostBits(slices, keyWords, partitions));
     }
 
     /**
@@ -88,12 +106,16 @@ public final class SliceWork {
         return violations.isStopped() || Violations.isSome(violations.step());
     }
 
+    /** The messages of one expansion. They are computed on demand, one frontier chunk at a time, to save memory. */
     private final class Outbox implements Iterator<ShuffleMessage> {
         private final Slice slice;
         private final SentKeys sent;
         private final Deque<ShuffleMessage> ready = new ArrayDeque<>();
+
+        /** The index of the next frontier chunk to expand. */
         private int chunk;
-        private boolean reported;
+
+        private boolean reportQueued;
 
         private Outbox(Slice slice, SentKeys sent) {
             this.slice = slice;
@@ -102,16 +124,16 @@ public final class SliceWork {
 
         @Override
         public boolean hasNext() {
-            while (ready.isEmpty() && !reported) {
-                if (chunk < slice.words.length && !violations.isStopped()) {
-                    expansion.expand(found, slice.firsts[chunk], slice.records[chunk], slice.words[chunk]);
+            while (ready.isEmpty() && !reportQueued) {
+                if (chunk < slice.chunks.length && !violations.isStopped()) {
+                    expansion.expand(successors, slice.chunkPositions[chunk], slice.chunkSizes[chunk], slice.chunks[chunk]);
                     chunk++;
-                    sent.dropFrom(found);
-                    pack(ready);
+                    sent.dropFrom(successors);
+                    packMessages(ready);
                 } else {
                     ready.add(new ShuffleMessage(
                             ShuffleMessage.address(slice.number, ShuffleMessage.LAST), encodeReport()));
-                    reported = true;
+                    reportQueued = true;
                 }
             }
             return !ready.isEmpty();
@@ -132,224 +154,91 @@ public final class SliceWork {
     }
 
     /** Packs the successors into one message per destination slice. */
-    private void pack(Deque<ShuffleMessage> ready) {
+    private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
-            int from = found.start(Slice.first(slice, slices, partitions));
-            int end = found.start(Slice.first(slice + 1, slices, partitions));
+            int from = successors.start(Slice.first(slice, slices, partitions));
+            int end = successors.start(Slice.first(slice + 1, slices, partitions));
             if (from < end) {
-                ready.add(new ShuffleMessage(ShuffleMessage.address(slice, found.first()), words(from, end)));
+                long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
+                ready.add(new ShuffleMessage(ShuffleMessage.address(slice, successors.first()), words));
             }
         }
-    }
-
-    /** The number of successors, their keys, their origins, their payloads. */
-    private long[] words(int from, int end) {
-        int n = end - from;
-        int carried = 0;
-        for (int i = from; payloadWords != 0 && i < end; i++) {
-            carried += length(i);
-        }
-        long[] words = new long[1 + n * (width + 1) + carried];
-        words[0] = n;
-        System.arraycopy(found.keys(), from * width, words, 1, n * width);
-        System.arraycopy(found.origins(), from, words, 1 + n * width, n);
-        int at = 1 + n * (width + 1);
-        for (int i = from; payloadWords != 0 && i < end; i++) {
-            int length = length(i);
-            System.arraycopy(found.payload(), found.offsets()[i], words, at, length);
-            at += length;
-        }
-        return words;
-    }
-
-    /** The words of the payload of successor i, its own length included. */
-    private int length(int i) {
-        return payloadWords == Model.VARIABLE ? (int) found.payload()[found.offsets()[i]] + 1 : payloadWords;
     }
 
     /** Builds the next slice from the previous one and its messages, which must be in address order. */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
         Slice next = new Slice(
-                before.number, before.from, before.links.length, model.actions().size());
-        Inbox[] inboxes = inboxes(before);
-        List<Unread> mail = new ArrayList<>();
-        long held = 0;
+                before.number, before.firstPartition, before.links.length, model.actions().size());
+        PartitionInbox[] inboxes = newInboxes(before);
+        List<SuccessorMessage> buffered = new ArrayList<>();
+        long bufferedWords = 0;
         while (messages.hasNext()) {
             ShuffleMessage message = messages.next();
             if (ShuffleMessage.place(message.address()) == ShuffleMessage.LAST) {
+                // This is the slice's message to itself, with the statistics of its expansion.
                 next.report = message.words();
                 continue;
             }
-            mail.add(new Unread(message));
-            held += message.words().length;
-            if (held > MAIL_WORDS) {
-                distribute(mail, inboxes, before.from);
-                held = 0;
+            buffered.add(new SuccessorMessage(message, keyWords, payloadWords));
+            bufferedWords += message.words().length;
+            if (bufferedWords > MAX_BUFFERED_WORDS) {
+                deliver(buffered, inboxes, before.firstPartition);
+                bufferedWords = 0;
             }
         }
-        distribute(mail, inboxes, before.from);
+        deliver(buffered, inboxes, before.firstPartition);
         Frontier frontier = new Frontier();
-        for (int p = 0; p < inboxes.length; p++) {
-            inboxes[p].into(next, p, before.runs[p], frontier);
+        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
+            Spool unvisited = inboxes[partitionIndex].takeUnvisited(before, next, partitionIndex);
+            frontier.add(before.firstPartition + partitionIndex, unvisited);
             // Free the inbox early: it may be large.
-            inboxes[p] = new Inbox(0);
+            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 0);
         }
-        frontier.into(next);
+        frontier.storeIn(next);
         return next;
     }
 
-    private Inbox[] inboxes(Slice before) {
-        Inbox[] inboxes = new Inbox[before.links.length];
+    /** An empty inbox for each partition of the slice. Each expects twice as many states as its last frontier had. */
+    private PartitionInbox[] newInboxes(Slice before) {
+        PartitionInbox[] inboxes = new PartitionInbox[before.links.length];
         int[] states = new int[inboxes.length];
-        for (int chunk = 0; chunk < before.words.length; chunk++) {
-            states[Links.partition(before.firsts[chunk]) - before.from] += before.records[chunk];
+        for (int chunk = 0; chunk < before.chunks.length; chunk++) {
+            states[Links.partition(before.chunkPositions[chunk]) - before.firstPartition] += before.chunkSizes[chunk];
         }
-        for (int p = 0; p < inboxes.length; p++) {
-            inboxes[p] = new Inbox(states[p]);
+        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
+            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * states[partitionIndex]);
         }
         return inboxes;
     }
 
     /** Delivers buffered messages one partition at a time, to keep that partition's table in the CPU cache. */
-    private void distribute(List<Unread> mail, Inbox[] inboxes, int from) {
-        for (int p = 0; p < inboxes.length; p++) {
-            for (Unread message : mail) {
-                message.into(inboxes[p], from + p);
+    private void deliver(List<SuccessorMessage> buffered, PartitionInbox[] inboxes, int firstPartition) {
+        for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
+            for (SuccessorMessage message : buffered) {
+                message.deliverTo(inboxes[partitionIndex], firstPartition + partitionIndex, partitionBits);
             }
         }
-        mail.clear();
+        buffered.clear();
     }
 
-    /** A read cursor over a message, whose contents are sorted by partition. */
-    private final class Unread {
-        private final long first;
-        private final long[] words;
-        private final int n;
-        private int i;
-        private int payload;
-
-        private Unread(ShuffleMessage message) {
-            first = ShuffleMessage.place(message.address());
-            words = message.words();
-            n = (int) words[0];
-            payload = 1 + n * (width + 1);
-        }
-
-        private void into(Inbox inbox, int partition) {
-            for (; i < n; i++) {
-                int key = 1 + i * width;
-                long hash = Hash.at(words, key, width);
-                if (Hash.partition(hash, partitionBits) != partition) {
-                    return;
-                }
-                inbox.add(first, words, key, hash, words[1 + n * width + i], payload);
-                if (payloadWords != 0) {
-                    payload += payloadWords == Model.VARIABLE ? (int) words[payload] + 1 : payloadWords;
-                }
-            }
-        }
-    }
-
-    /** The deduplicated successors received for one partition. */
-    private final class Inbox {
-        private final ArrivedKeys arrivals;
-        private final Spool heads = new Spool(width + 2, CHUNK_WORDS);
-        private final Spool payloads = new Spool(payloadWords == 0 ? width : payloadWords, CHUNK_WORDS);
-
-        /** @param frontier the partition's frontier size; about twice as many keys are expected */
-        private Inbox(int frontier) {
-            arrivals = new ArrivedKeys(width, 2 * frontier);
-        }
-
-        private void add(long first, long[] words, int key, long hash, long origin, int payload) {
-            if (arrivals.add(words, key, hash)) {
-                System.arraycopy(words, key, head, 0, width);
-                head[width] = first + Successors.parent(origin);
-                head[width + 1] = origin;
-                heads.addFrom(head, 0);
-                if (payloadWords != 0) {
-                    payloads.addFrom(words, payload);
-                }
-            }
-        }
-
-        /** Adds the unvisited states to the slice, in arrival order. */
-        private void into(Slice next, int p, long[][] runs, Frontier frontier) {
-            BitSet duplicates = arrivals.in(runs);
-            next.runs[p] = ArrivedKeys.with(runs, arrivals.runWithout(duplicates), width);
-            Links links = new Links();
-            Spool states = new Spool(payloadWords == 0 ? width : payloadWords, CHUNK_WORDS);
-            Cursor payload = payloadWords == 0 ? null : new Cursor(payloads);
-            int number = 0;
-            for (Spool.Segment segment : heads.segments()) {
-                long[] words = segment.words();
-                for (int at = 0; at < segment.used(); at += width + 2, number++) {
-                    if (payload != null) {
-                        payload.next();
-                    }
-                    if (!duplicates.get(number)) {
-                        keep(words, at, payload, states, links, next.fresh);
-                    }
-                }
-            }
-            links.trim();
-            next.links[p] = links.bytes();
-            frontier.add(next.from + p, states);
-        }
-
-        private void keep(long[] head, int at, @Nullable Cursor payload, Spool states, Links links, long[] fresh) {
-            if (payload == null) {
-                states.addFrom(head, at);
-            } else {
-                states.addFrom(payload.words, payload.at);
-            }
-            long origin = head[at + width + 1];
-            links.add(head[at + width], Successors.ordinal(origin));
-            fresh[Successors.action(origin)]++;
-        }
-    }
-
-    /** The chunks of all partitions. */
+    /** Collects the chunks of the next frontier from all partitions, with the position of each chunk's first state. */
     private static final class Frontier {
         private final List<Spool.Segment> chunks = new ArrayList<>();
-        private final List<Long> firsts = new ArrayList<>();
+        private final List<Long> chunkPositions = new ArrayList<>();
 
         private void add(int partition, Spool states) {
             for (Spool.Segment segment : states.segments()) {
                 chunks.add(segment);
-                firsts.add(Links.position(partition, segment.first()));
+                chunkPositions.add(Links.position(partition, segment.first()));
             }
         }
 
-        private void into(Slice next) {
-            next.firsts = firsts.stream().mapToLong(Long::longValue).toArray();
-            next.records = chunks.stream().mapToInt(Spool.Segment::records).toArray();
-            next.words = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
+        private void storeIn(Slice next) {
+            next.chunkPositions = chunkPositions.stream().mapToLong(Long::longValue).toArray();
+            next.chunkSizes = chunks.stream().mapToInt(Spool.Segment::records).toArray();
+            next.chunks = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
         }
     }
 
-    /** Iterates over the records of a {@link Spool}. */
-    private static final class Cursor {
-        private final Spool spool;
-        private int segment = -1;
-        private int left;
-        private long[] words = {};
-        private int at;
-
-        private Cursor(Spool spool) {
-            this.spool = spool;
-        }
-
-        private void next() {
-            if (left == 0) {
-                Spool.Segment nextSegment = spool.segments().get(++segment);
-                words = nextSegment.words();
-                left = nextSegment.records();
-                at = 0;
-            } else {
-                at = spool.after(words, at);
-            }
-            left--;
-        }
-    }
+    
 }

@@ -3,16 +3,31 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.List;
 import java.util.Locale;
 
-/** Adds up the results of each level's {@link Slice}s, on threads and on Spark alike. */
+/**
+ * The coordinator of a search, on threads and on Spark alike. After each level it adds up the summaries of all
+ * {@link Slice}s, and decides whether the search goes on. At the end it builds the result, with a trace if a property
+ * is violated.
+ *
+ * <p>A violation of safety, by a state or by a transition, ends the search after its level. A <em>stall</em>, a state
+ * that violates a progress property, does not: it is the result only if no other violation is found.
+ */
 public final class SlicedSearch {
     private final Model model;
     private final ProgressListener observer;
     private final Totals totals;
+
+    /** The statistics of the level that is being added up. */
     private final Tally tally;
+
     private final Violations violations = new Violations();
-    private final long started = System.nanoTime();
-    private boolean more;
-    private int expanded;
+    private final long startNanos = System.nanoTime();
+
+    /** Whether the last level has found new states, and no violation. */
+    private boolean hasFrontier;
+
+    /** The level whose results were taken last; -1 for the initial states. */
+    private int expandedLevel;
+
     private long frontier;
 
     /** The level of the first state that stalls, or -1. */
@@ -40,41 +55,43 @@ public final class SlicedSearch {
 
     /** Whether unexpanded states remain within the limit, and no violation was found. */
     public boolean hasMore() {
-        return more && totals.distinct() <= model.maxStates();
+        return hasFrontier && totals.distinct() <= model.maxStates();
     }
 
     /** Aggregates the summaries of all slices. Call once for the initial states, then after each level. */
     public void take(List<long[]> summaries) {
-        expanded = totals.depth();
+        expandedLevel = totals.depth();
         int actions = model.actions().size();
         for (long[] summary : summaries) {
             SliceReport.add(summary, Slice.HEAD + actions, tally, violations);
         }
         if (stallLevel < 0 && Violations.isSome(violations.stalled())) {
-            stallLevel = expanded;
+            stallLevel = expandedLevel;
             stallPosition = violations.stalled();
         }
+        // A slice stops at a violating state, so the counts of this level are incomplete and are left out.
         if (Violations.isSome(violations.state())) {
-            more = false;
+            hasFrontier = false;
             return;
         }
         long states = 0;
         long bytes = 0;
-        long[] fresh = new long[actions];
+        long[] newStatesByAction = new long[actions];
         for (long[] summary : summaries) {
-            states += summary[0];
-            bytes += summary[1];
-            for (int i = 0; expanded >= 0 && i < actions; i++) {
-                fresh[i] += summary[Slice.HEAD + i];
+            states += summary[Slice.SUMMARY_STATES];
+            bytes += summary[Slice.SUMMARY_BYTES];
+            // No action leads to an initial state.
+            for (int i = 0; expandedLevel >= 0 && i < actions; i++) {
+                newStatesByAction[i] += summary[Slice.HEAD + i];
             }
         }
-        Totals.add(totals.fresh, fresh);
+        Totals.add(totals.fresh, newStatesByAction);
         if (states > 0) {
             totals.addLevel(states);
         }
         totals.add(tally);
         tally.clear();
-        more = states > 0 && !Violations.isSome(violations.step());
+        hasFrontier = states > 0 && !Violations.isSome(violations.step());
         frontier = states;
         report(bytes);
     }
@@ -85,7 +102,7 @@ public final class SlicedSearch {
             return;
         }
         long distinct = totals.distinct();
-        double seconds = (System.nanoTime() - started) / 1e9;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         observer.at(new SearchProgress(
                 totals.depth(),
                 frontier,
@@ -98,15 +115,18 @@ public final class SlicedSearch {
     /** The search result. Call once {@link #hasMore} is false. */
     public SearchResult outcome(Origins origins) {
         if (Violations.isSome(violations.state()) || Violations.isSome(violations.step())) {
-            return violated(new Tracer(model, origins).violation(violations, expanded));
+            return violated(new Tracer(model, origins).violation(violations, expandedLevel));
         }
-        if (more) {
+        if (hasFrontier) {
             return stallOr(incomplete(String.format(Locale.ROOT, "more than %,d states", model.maxStates())), origins);
         }
         return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, null, null), origins);
     }
 
-    /** The violation of progress, if a finished level has one. It stands whether or not the search is complete. */
+    /**
+     * Returns the first stall as a violation, if a finished level has one, and else the given result. A stall counts
+     * even if the search is incomplete.
+     */
     SearchResult stallOr(SearchResult otherwise, Origins origins) {
         return stallLevel < 0 ? otherwise : violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
     }

@@ -4,9 +4,14 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** An append-only list of records of words, in segments. No record spans two segments. */
+/**
+ * An append-only list of records, each a few longs, such as encoded states. The records are packed into segments of
+ * limited size, so that the list grows without copying all of it. No record spans two segments.
+ *
+ * <p>Records have either one fixed length, or each starts with a word that gives the length of the rest.
+ */
 final class Spool {
-    private static final int SMALL = 16;
+    private static final int MIN_SEGMENT_WORDS = 16;
     private static final long[] NONE = {};
 
     private final int recordWords;
@@ -15,7 +20,7 @@ final class Spool {
     private Segment last;
     private long records;
 
-    /** Consecutive records; a chunk of work. */
+    /** Consecutive records in one array. A segment of the frontier becomes a chunk, the unit of expansion. */
     static final class Segment {
         private final long first;
         private long[] words;
@@ -36,9 +41,7 @@ final class Spool {
             return records;
         }
 
-        int used() {
-            return used;
-        }
+        
 
         /** The backing array. Only the first {@link #used} words are valid. */
         long[] words() {
@@ -66,13 +69,13 @@ final class Spool {
     /** Appends the record at offset {@code from}, which must be length-prefixed if lengths vary. */
     void addFrom(long[] words, int from) {
         int length = recordWords == Model.VARIABLE ? (int) words[from] + 1 : recordWords;
-        Segment s = last;
-        if (s.used + length > s.words.length) {
-            s = space(length);
+        Segment segment = last;
+        if (segment.used + length > segment.words.length) {
+            segment = makeRoom(length);
         }
-        System.arraycopy(words, from, s.words, s.used, length);
-        s.used += length;
-        s.records++;
+        System.arraycopy(words, from, segment.words, segment.used, length);
+        segment.used += length;
+        segment.records++;
         records++;
     }
 
@@ -81,14 +84,15 @@ final class Spool {
         return recordWords == Model.VARIABLE ? at + (int) words[at] + 1 : at + recordWords;
     }
 
-    private Segment space(int length) {
-        int want = last.used + length;
-        if (last.words.length == 0 || want > segmentWords) {
-            last = new Segment(records, new long[Math.max(length, SMALL)]);
+    /** Returns a segment with room for so many more words: the last one enlarged or, if that is full, a new one. */
+    private Segment makeRoom(int length) {
+        int neededWords = last.used + length;
+        if (last.words.length == 0 || neededWords > segmentWords) {
+            last = new Segment(records, new long[Math.max(length, MIN_SEGMENT_WORDS)]);
             segments.add(last);
 
         } else {
-            int size = Math.min(segmentWords, Math.max(want, 2 * last.words.length));
+            int size = Math.min(segmentWords, Math.max(neededWords, 2 * last.words.length));
 
             last.words = Arrays.copyOf(last.words, size);
         }

@@ -3,16 +3,22 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.Arrays;
 
 /**
- * The successors of one frontier chunk, in parallel arrays sorted by partition, then by discovery order. An origin
- * packs the parent's index in the chunk, the successor index and the action into one word.
+ * The successors of one chunk of the frontier, ready to be sent. {@link Expansion} fills the batch and
+ * {@link SliceWork} packs it into messages. The arrays are reused for the next chunk.
+ *
+ * <p>Each successor has a key, an origin and, unless a state is its own key, a payload with the encoded state. They are
+ * kept in parallel arrays, sorted by hash partition and then by the order of discovery.
+ *
+ * <p>An <em>origin</em> says where a successor came from. From the top bit down, this long holds the parent's index in
+ * the chunk, the successor's ordinal among those of the parent (24 bits), and the action (12 bits).
  */
 final class Successors {
     private static final int ACTION_BITS = 12;
     private static final int ORDINAL_BITS = 24;
     static final int MAX_ORDINALS = 1 << ORDINAL_BITS;
 
-    private final int width;
-    private final boolean carries;
+    private final int keyWords;
+    private final boolean hasPayloads;
     private long first;
     private int[] starts = new int[0];
     private long[] keys = new long[0];
@@ -26,8 +32,8 @@ final class Successors {
      * @param carriesPayload whether the states are more than their keys
      */
     Successors(int keyWords, boolean carriesPayload) {
-        this.width = keyWords;
-        this.carries = carriesPayload;
+        this.keyWords = keyWords;
+        this.hasPayloads = carriesPayload;
     }
 
     /** The position of the first parent in its level. Batches arrive in this order. */
@@ -71,21 +77,22 @@ final class Successors {
     }
 
     static int parent(long origin) {
-        return (int) (origin >>> ACTION_BITS + ORDINAL_BITS);
+        return (int) (origin >>> (ACTION_BITS + ORDINAL_BITS));
     }
 
     static int ordinal(long origin) {
-        return (int) (origin >>> ACTION_BITS) & MAX_ORDINALS - 1;
+        return (int) (origin >>> ACTION_BITS) & (MAX_ORDINALS - 1);
     }
 
     static int action(long origin) {
-        return (int) origin & (1 << ACTION_BITS) - 1;
+        return (int) origin & ((1 << ACTION_BITS) - 1);
     }
 
     static long origin(int parent, int ordinal, int action) {
         return ((long) parent << ORDINAL_BITS | ordinal) << ACTION_BITS | action;
     }
 
+    /** Starts a batch for the chunk whose first state has this position. */
     void begin(long firstParent) {
         first = firstParent;
         payloadUsed = 0;
@@ -106,32 +113,39 @@ final class Successors {
         return at;
     }
 
-    /** Sorts the found successors by partition: a counting sort, one pass. */
-    void fill(long[] found, long[] foundOrigins, int[] foundOffsets, int n, int[] histogram, int partitionBits) {
-        int[] next = starts(histogram);
-        if (origins.length < n) {
-            int room = n + (n >> 3);
-            keys = new long[room * width];
+    /**
+     * Takes over the successors that were found, sorted by partition with a counting sort.
+     *
+     * @param foundKeys their keys
+     * @param count their number
+     * @param histogram the number of successors in each partition
+     */
+    void fill(long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
+        int[] nextIndexByPartition = starts(histogram);
+        if (origins.length < count) {
+            int room = count + (count >> 3);
+            keys = new long[room * keyWords];
             origins = new long[room];
-            if (carries) {
+            if (hasPayloads) {
                 offsets = new int[room];
             }
         }
-        for (int i = 0; i < n; i++) {
-            int to = next[Hash.partition(Hash.at(found, i * width, width), partitionBits)]++;
+        for (int i = 0; i < count; i++) {
+            int to = nextIndexByPartition[Hash.partition(Hash.at(foundKeys, i * keyWords, keyWords), partitionBits)]++;
             origins[to] = foundOrigins[i];
-            if (width == 1) {
-                keys[to] = found[i];
+            if (keyWords == 1) {
+                keys[to] = foundKeys[i];
             } else {
-                keys[2 * to] = found[2 * i];
-                keys[2 * to + 1] = found[2 * i + 1];
+                keys[2 * to] = foundKeys[2 * i];
+                keys[2 * to + 1] = foundKeys[2 * i + 1];
             }
-            if (carries) {
+            if (hasPayloads) {
                 offsets[to] = foundOffsets[i];
             }
         }
     }
 
+    /** Computes where each partition starts, and returns a copy of these indices. */
     private int[] starts(int[] histogram) {
         if (starts.length != histogram.length + 1) {
             starts = new int[histogram.length + 1];

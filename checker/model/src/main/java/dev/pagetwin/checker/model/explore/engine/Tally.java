@@ -4,9 +4,15 @@ import java.util.Arrays;
 
 /** One worker's statistics for one search level. */
 final class Tally {
+    /** For each action, the number of states in which it was enabled. */
     final long[] enabled;
+
+    /** For each action, the number of its transitions. */
     final long[] taken;
+
+    /** The values of {@link Model#counters}. */
     final long[] counters;
+
     long transitions;
 
     Tally(int actions, int counters) {

@@ -4,7 +4,7 @@ import java.util.Arrays;
 
 /** Cumulative statistics of the finished search levels. */
 final class Totals {
-    // These three are indexed by action, and become the counts of a SearchResult.
+    // Indexed by action: the states in which it was enabled, its transitions, and the states first reached through it.
     final long[] enabled;
     final long[] taken;
     final long[] fresh;

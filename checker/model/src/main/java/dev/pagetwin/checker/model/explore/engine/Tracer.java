@@ -8,7 +8,14 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Rebuilds a trace: follows parent links back to an initial state, then replays forward, expanding one state per level.
+ * Rebuilds the trace to a violation. The search keeps no states of earlier levels, only a link from each state to its
+ * parent, with the state's <em>ordinal</em>: its index among the parent's successors. So the trace is rebuilt in two
+ * passes:
+ *
+ * <ol>
+ *   <li>Follow the links back to an initial state, and collect the ordinals.
+ *   <li>Replay forward: expand each state again, and pick the successor with the next ordinal.
+ * </ol>
  */
 final class Tracer {
     private final Expander expander;
@@ -25,7 +32,7 @@ final class Tracer {
     SearchResult.Violation violation(Violations found, int level) {
         boolean inState = Violations.isSome(found.state());
 
-        Deque<Integer> ordinals = ordinals(level, inState ? found.state() : found.step());
+        Deque<Integer> ordinals = ordinalsLeadingTo(level, inState ? found.state() : found.step());
         if (!inState) {
             ordinals.addLast(found.ordinal());
         }
@@ -33,25 +40,26 @@ final class Tracer {
         if (inState) {
             loadPicked();
         }
-        return violation(inState ? expander.violation() : picker.property, trace, /* ofProgress= */ false);
+        return violation(inState ? expander.violation() : picker.brokenProperty, trace, /* ofProgress= */ false);
     }
 
     /** The violation of progress by the state at this position of a level. */
     SearchResult.Violation stall(int level, long position) {
-        ShortestTrace trace = replay(ordinals(level, position));
+        ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
         loadPicked();
         expander.expand(picker);
         return violation(picker.stall, trace, /* ofProgress= */ true);
     }
 
     private static SearchResult.Violation violation(
-            @Nullable String property, ShortestTrace trace, boolean ofProgress) {
-        if (property == null) {
+            @Nullable String brokenProperty, ShortestTrace trace, boolean ofProgress) {
+        if (brokenProperty == null) {
             throw new TraceNotRepeated("the model's property check is not deterministic");
         }
-        return new SearchResult.Violation(property, trace, ofProgress);
+        return new SearchResult.Violation(brokenProperty, trace, ofProgress);
     }
 
+    /** Takes the steps with these ordinals. The first ordinal selects the initial state. */
     private ShortestTrace replay(Deque<Integer> ordinals) {
         picker.want(ordinals.removeFirst());
         expander.initial(picker);
@@ -66,14 +74,15 @@ final class Tracer {
         return new ShortestTrace(initial, steps);
     }
 
+    /** Loads the state that was picked last into the expander. */
     private void loadPicked() {
-        if (picker.property != null) {
+        if (picker.brokenProperty != null) {
             throw new TraceNotRepeated("the model's steps are not deterministic");
         }
         expander.load(picker.state(), 0, picker.state().length);
     }
 
-    private Deque<Integer> ordinals(int depth, long state) {
+    private Deque<Integer> ordinalsLeadingTo(int depth, long state) {
         Deque<Integer> ordinals = new ArrayDeque<>();
         long position = state;
         for (int level = depth; level >= 0; level--) {
@@ -84,13 +93,22 @@ final class Tracer {
         return ordinals;
     }
 
-    /** Keeps one of the successors. */
+    /** A sink that keeps only the successor with a given ordinal. */
     private static final class Picker implements Sink {
         private final int payloadWords;
-        private int wanted;
+
+        /** The number of transitions still to come before the wanted one; negative once that has passed. */
+        private int toSkip;
+
+        /** The action of the picked transition, or -1 if none was picked yet. */
         private int action;
+
         private long[] state = {};
-        private @Nullable String property;
+
+        /** The property that the picked transition violates, or null. */
+        private @Nullable String brokenProperty;
+
+        /** The progress property that the expanded state violates, or null. */
         private @Nullable String stall;
 
         private Picker(int payloadWords) {
@@ -98,7 +116,7 @@ final class Tracer {
         }
 
         private void want(int ordinal) {
-            wanted = ordinal;
+            toSkip = ordinal;
             action = -1;
         }
 
@@ -109,8 +127,8 @@ final class Tracer {
             return state;
         }
 
-        private void take(int byAction, long[] words) {
-            if (wanted-- == 0) {
+        private void offer(int byAction, long[] words) {
+            if (toSkip-- == 0) {
                 action = byAction;
                 state = words;
             }
@@ -118,25 +136,25 @@ final class Tracer {
 
         @Override
         public void next(int byAction, long key) {
-            take(byAction, new long[] {key});
+            offer(byAction, new long[] {key});
         }
 
         @Override
         public void next(int byAction, long hi, long lo, long[] words, int from, int length) {
-            take(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
+            offer(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
         }
 
         @Override
         public void stays(int byAction) {
-            wanted--;
+            toSkip--;
         }
 
         @Override
         public void broken(int byAction, String broken) {
-            if (wanted == 0) {
-                property = broken;
+            if (toSkip == 0) {
+                brokenProperty = broken;
             }
-            take(byAction, new long[0]);
+            offer(byAction, new long[0]);
         }
 
         @Override

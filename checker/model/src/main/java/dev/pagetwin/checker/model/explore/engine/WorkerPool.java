@@ -18,6 +18,8 @@ import java.util.function.Supplier;
 public final class WorkerPool implements AutoCloseable {
 
     private final int workers;
+
+    /** Runs all workers but number 0, which the calling thread runs. */
     private final ExecutorService others;
 
     /** A pool of this many workers. */
@@ -66,9 +68,11 @@ public final class WorkerPool implements AutoCloseable {
     }
 
     /**
-     * Runs the tasks 0 to {@code count - 1} on so many threads, and returns their results in that order. A task that
-     * threw throws when its result is asked for. No task starts once one has thrown, or has given a last result. All
-     * tasks before such a one are finished, so up to there the results do not depend on the threads.
+     * Runs the tasks 0 to {@code count - 1} on a pool, and returns their results in that order. If a task threw, its
+     * supplier throws the same exception.
+     *
+     * <p>No further task starts once one has thrown, or has given a result for which {@code isLast} is true. All tasks
+     * with lower numbers still finish, so up to that task the results do not depend on the number of threads.
      */
     public static <T extends Object> List<Supplier<T>> inOrder(
             int threads, int count, IntFunction<T> task, Predicate<T> isLast) {

@@ -17,9 +17,11 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. It leaves
- * out the numbers of frames and slots, data and tag values, and young bits. {@code PTE_CONT} and the dirty bits are
- * there only if the caller adds them.
+ * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. Both the
+ * model and a running kernel can produce this form, so it serves to compare and to print them.
+ *
+ * <p>It leaves out what need not agree: the numbers of frames and slots, data and tag values, and young bits.
+ * {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
  *
  * @param mapcount the PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
  * @param swapCount the swap entries of all processes for the page's slot; 0 if it has no slot
@@ -102,7 +104,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         return new AbstractPage(pte, folio, Set.of(), 0, 0);
     }
 
-    /** A page whose PTE is not present. */
+    /** A page whose PTE is not present; {@code resident} says whether its content is in memory anyway. */
     public static AbstractPage absent(Entry pte, boolean resident) {
         return of(pte, resident ? Backing.RESIDENT : Backing.NO_FOLIO);
     }
@@ -151,7 +153,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
 
     private static boolean isResident(Machine m, Offset offset) {
         SlotId slot = m.file().swapped(offset);
-        return m.file().resident(offset) != null || slot != null && m.cachedAt(slot) != null;
+        return m.file().resident(offset) != null || (slot != null && m.cachedAt(slot) != null);
     }
 
     private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
@@ -195,7 +197,10 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
         return flags.contains(flag);
     }
 
-    /** One word for the PTE, the folio, each flag and each count but 0. Different states have different words. */
+    /**
+     * The state in words: the PTE, the folio, each flag, and each count that is not 0. No two states have the same
+     * words.
+     */
     public List<String> words() {
         List<String> words = new ArrayList<>(List.of(word(pte), word(folio)));
         for (Flag flag : Flag.values()) {

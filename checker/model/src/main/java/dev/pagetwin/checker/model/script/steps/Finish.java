@@ -6,16 +6,19 @@ import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.op.Op;
 import java.util.function.Predicate;
 
-/** The one word of a step file that is no step. It completes the calls in progress. */
+/**
+ * The keyword {@code finish} of a step file. It is not an operation itself, but takes all the steps that are needed to
+ * complete the calls in progress.
+ */
 public final class Finish {
     public static final String WORD = "finish";
 
     private Finish() {}
 
     /**
-     * Ends every call and all work on folios, as the cleanup does, and then a swapoff.
+     * Completes every call and all work on folios in a run, and then a swapoff if one is under way.
      *
-     * @param release whether the kernel has an operation
+     * @param release tells which operations the modelled Linux release has
      */
     public static void in(LiveRun run, Predicate<Op> release) {
         KernelGoals goals = new KernelGoals(run.machine().bounds(), release.and(run::allows));

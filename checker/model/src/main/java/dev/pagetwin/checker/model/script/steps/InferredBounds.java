@@ -17,13 +17,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Sizes a model so that it holds everything that hand-written steps name or allocate. */
+/**
+ * Chooses the size of the model machine for a {@link StepFile} that names no preset. The machine must hold everything
+ * that the steps name or allocate. For example, a step with {@code mm=B va=v3} needs two processes and four virtual
+ * pages.
+ *
+ * <p>The sizes are kept in a map under their names on a {@code bounds} line, such as {@code mms}, {@code vas},
+ * {@code pages} and {@code slots}. {@link #of} raises them in stages: for the arguments that steps give, for the file's
+ * own settings, for the arguments that steps omit, and for {@code finish}. Then it rounds them up to whole folios.
+ */
 final class InferredBounds {
-    private static final Bounds LARGEST = new Bounds(26, Va.MAX, Pfn.MAX, SlotId.MAX, 4096, 16, 16, Profile.DEFAULT)
+    /** The largest machine that a step file can describe. */
+    private static final Bounds LARGEST = new Bounds(/* mms= */ 26, Va.MAX, Pfn.MAX, SlotId.MAX, /* granules= */ 4096, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT)
             .withOffsets(1024)
             .withOrder(Bounds.MAX_ORDER);
 
     private static final int MAX_DEVICES = 29;
+    
+    /** The most PTEs in a contpte block. */
+    private static final int MAX_CONT = 1024;
+    
+    /** Bounds that serve only to read the id of any swap device. */
+    private static final Bounds WITH_ALL_DEVICES =
+            new Bounds(1, 1, 1, MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
 
     /** The kernel paths that need large folios. */
     private static final Set<String> LARGE_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
@@ -32,43 +48,70 @@ final class InferredBounds {
 
     private InferredBounds() {}
 
-    /** The sizes by their names on a bounds line. They leave room for the settings, and omit optional defaults. */
+    /**
+     * Infers the sizes, by their names on a bounds line. An optional size is left out if it has its default.
+     *
+     * @param settings the sizes that the file gives itself
+     */
     static Map<String, Integer> of(List<WrittenLine> lines, Map<String, Word> settings) throws CexException {
         List<WrittenStep> steps = WrittenLine.steps(lines);
         InferredBounds inferred = new InferredBounds();
-        for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
-            inferred.atLeast(name, 1);
-        }
-        inferred.atLeast("tags", 2);
-        inferred.atLeast("data", 2);
+        inferred.includeMinimum();
         for (WrittenStep step : steps) {
             inferred.includeGiven(step);
         }
-        // Frames boot with the highest tag. If the steps stored that too, a stale tag would pass for the stored one.
-        inferred.atLeast("tags", Math.min(inferred.sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
-        inferred.includeSetting(settings, "cont", 1024);
-        if (inferred.sizes.containsKey("order")) {
-            // A smaller folio would fill no contpte block.
-            int blockOrder = Integer.numberOfTrailingZeros(inferred.sizes.getOrDefault("cont", 1));
-            inferred.atLeast("order", Math.min(blockOrder, Bounds.MAX_ORDER));
-        }
-        inferred.includeSetting(settings, "order", Bounds.MAX_ORDER);
-        inferred.includeSetting(settings, "devices", MAX_DEVICES);
+        inferred.addSpareTag();
+        inferred.includeSettings(settings);
         for (WrittenStep step : steps) {
             inferred.includeOmitted(step);
         }
         if (lines.stream().anyMatch(WrittenLine.FinishLine.class::isInstance)) {
             inferred.leaveRoomToFinish(steps);
         }
-        int block = Math.max(inferred.folioPages(), inferred.sizes.getOrDefault("cont", 1));
-        int devices = inferred.sizes.getOrDefault("devices", 1);
-        inferred.roundUp("mms", 1, LARGEST.mms());
-        inferred.roundUp("vas", block, LARGEST.vas());
-        inferred.roundUp("pages", block, LARGEST.pages());
-        inferred.roundUp("slots", devices * inferred.folioPages(), LARGEST.slots());
-        inferred.sizes.remove("devices", 1);
+        inferred.roundUpAll();
         return inferred.sizes;
-    }
+        }
+        
+        private void includeMinimum() {
+        for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
+        raiseTo(name, 1);
+        }
+        raiseTo("tags", 2);
+        raiseTo("data", 2);
+        }
+        
+        /**
+         * Frames boot with the highest tag. If the steps stored that too, a stale tag would pass for the stored one.
+         */
+        private void addSpareTag() {
+        raiseTo("tags", Math.min(sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
+        }
+        
+        /** Takes over the settings that the other sizes depend on. */
+        private void includeSettings(Map<String, Word> settings) throws CexException {
+        includeSetting(settings, "cont", MAX_CONT);
+        if (sizes.containsKey("order")) {
+        // A smaller folio would fill no contpte block.
+        int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault("cont", 1));
+        raiseTo("order", Math.min(blockOrder, Bounds.MAX_ORDER));
+        }
+        includeSetting(settings, "order", Bounds.MAX_ORDER);
+        includeSetting(settings, "devices", MAX_DEVICES);
+        }
+        
+        /**
+         * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
+         */
+        private void roundUpAll() {
+        int block = Math.max(folioPages(), sizes.getOrDefault("cont", 1));
+        int devices = sizes.getOrDefault("devices", 1);
+        roundUp("mms", 1, LARGEST.mms());
+        roundUp("vas", block, LARGEST.vas());
+        roundUp("pages", block, LARGEST.pages());
+        roundUp("slots", devices * folioPages(), LARGEST.slots());
+        // One device is the default, which a bounds line omits.
+        sizes.remove("devices", 1);
+        }
 
     private void includeSetting(Map<String, Word> settings, String name, int max) throws CexException {
         Word given = settings.get(name);
@@ -77,38 +120,42 @@ final class InferredBounds {
         }
     }
 
+    /** Makes room for each id, value and range that a step names. */
     private void includeGiven(WrittenStep step) throws CexException {
         if (LARGE_PATHS.contains(step.kind().path())) {
-            atLeast("order", 1);
+            raiseTo("order", 1);
         }
         if (step.kind().type() == TagRange.class) {
-            // The fewest granules with which all spans differ.
-            atLeast("granules", 4);
+            // With fewer granules, some of the parts of a page that this operation can tag would be the same.
+            raiseTo("granules", 4);
         }
         int length = length(step);
         for (OpKind.Arg arg : step.kind().args()) {
-            int value = number(step, arg);
-            String size = sizeOf(arg);
+            int value = givenNumber(step, arg);
+            String size = boundOf(arg);
             switch (size) {
                 case "" -> {}
-                case "objects" -> atLeast("granules", value);
-                case "vas", "offsets" -> atLeast(size, value + length);
-                case "order" -> atLeast(size, Math.max(1, value));
-                default -> atLeast(size, value + 1);
+                // Each object takes at least one granule.
+                case "objects" -> raiseTo("granules", value);
+                // The whole range must fit.
+                case "vas", "offsets" -> raiseTo(size, value + length);
+                case "order" -> raiseTo(size, Math.max(1, value));
+                // Ids and values count from 0.
+                default -> raiseTo(size, value + 1);
             }
         }
     }
 
-    /** Any step that omits a page, a slot, a child or a destination may need a new one. */
+    /** Adds room for what a step omits: it may need a new page, slot, child process or destination range. */
     private void includeOmitted(WrittenStep step) throws CexException {
         for (OpKind.Arg arg : step.kind().args()) {
             if (step.arguments().containsKey(arg.name())) {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
-                sizes.merge(sizeOf(arg), folioPages(), Integer::sum);
+                sizes.merge(boundOf(arg), folioPages(), Integer::sum);
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                sizes.merge(sizeOf(arg), length(step), Integer::sum);
+                sizes.merge(boundOf(arg), length(step), Integer::sum);
             }
         }
     }
@@ -119,8 +166,8 @@ final class InferredBounds {
         sizes.merge("pages", Math.min(addresses, steps.size() * folioPages()), Integer::sum);
     }
 
-    /** The size that limits an argument; empty if none does. */
-    private static String sizeOf(OpKind.Arg arg) {
+    /** The name of the size that limits an argument; empty if none does. */
+    private static String boundOf(OpKind.Arg arg) {
         return switch (arg.name()) {
             case "mm", "child" -> "mms";
             case "off" -> "offsets";
@@ -143,21 +190,19 @@ final class InferredBounds {
         int length = 1;
         for (OpKind.Arg arg : step.kind().args()) {
             if (arg.name().equals("len") || arg.name().equals("size")) {
-                length = Math.max(length, number(step, arg));
+                length = Math.max(length, givenNumber(step, arg));
             }
         }
         return length;
     }
 
     /** The given number, or the index of the given id; otherwise 0. */
-    private static int number(WrittenStep step, OpKind.Arg arg) throws CexException {
+    private static int givenNumber(WrittenStep step, OpKind.Arg arg) throws CexException {
         Word given = step.arguments().get(arg.name());
         if (given == null) {
             return 0;
         }
-        Bounds limits = arg.type() == SwapDeviceId.class
-                ? new Bounds(1, 1, 1, MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES)
-                : LARGEST;
+        Bounds limits = arg.type() == SwapDeviceId.class ? WITH_ALL_DEVICES : LARGEST;
         Object value = new Choices(arg, limits).readHandWritten(given);
         if (value instanceof Id id) {
             return id.index();
@@ -169,10 +214,11 @@ final class InferredBounds {
         return 1 << sizes.getOrDefault("order", 0);
     }
 
-    private void atLeast(String name, int size) {
+    private void raiseTo(String name, int size) {
         sizes.merge(name, size, Math::max);
     }
 
+    /** Rounds a size up to a multiple of the unit, but not beyond the maximum. */
     private void roundUp(String name, int unit, int max) {
         int units = (sizes.getOrDefault(name, 1) + unit - 1) / unit;
         sizes.put(name, Math.min(units, max / unit) * unit);

@@ -21,10 +21,14 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Compares what the lines of a step file did with what their author expected. */
+/**
+ * Collects the lines of a {@link StepFile} that did not do what their author probably meant. There are three kinds: a
+ * line whose result is not the one written after its {@code =}, a line that fails with an errno although no result is
+ * written, and a line that the kernel ignores.
+ */
 public final class LineResults {
-    /** The calls that change nothing only if the state already is what they ask for. */
-    private static final Set<Class<? extends Op>> NEVER_PASSED_OVER = Set.of(
+    /** The calls that the kernel never ignores: if one changes nothing, the state already was what it asks for. */
+    private static final Set<Class<? extends Op>> NEVER_IGNORED = Set.of(
             Munmap.class, Mprotect.class, Mremap.class, Mlock.class, Munlock.class, Punch.class, Ptrace.Poke.class);
 
     private final List<String> withoutEffect = new ArrayList<>();
@@ -33,6 +37,7 @@ public final class LineResults {
 
     LineResults() {}
 
+    /** Records the result of one line, with the states before and after it. */
     void add(WrittenStep step, Op op, Machine before, Result result, Machine after) {
         String subject = "line " + step.line() + ": " + step.kind();
         Result expected = step.expected();
@@ -43,21 +48,26 @@ public final class LineResults {
             }
         } else if (result instanceof Result.Failed) {
             failed.add(subject + " " + result.text());
-        } else if (isRequest(step) && kernelState(before).equals(kernelState(after))) {
+        } else if (mayBeIgnored(step) && withoutExpectedContents(before).equals(withoutExpectedContents(after))) {
             boolean pageout = op instanceof Madvise madvise && madvise.advice() == Advice.PAGEOUT;
             withoutEffect.add(subject + " changes nothing" + (pageout ? " (to swap, use the reclaim steps)" : ""));
         }
     }
 
-    /** Whether a step asks the kernel for something that it may pass over. An access does what it says. */
-    private static boolean isRequest(WrittenStep step) {
-        return !NEVER_PASSED_OVER.contains(step.kind().type())
+    /**
+     * Whether a step is a request that the kernel may ignore, such as advice. Observations and memory accesses are not.
+     */
+    private static boolean mayBeIgnored(WrittenStep step) {
+        return !NEVER_IGNORED.contains(step.kind().type())
                 && step.kind().actor() != Actor.OBSERVATION
                 && !step.kind().kernelFunction().equals(Operation.HARDWARE);
     }
 
-    /** A state without the expected contents, which {@code MADV_FREE} changes even where the kernel ignores it. */
-    private static Machine kernelState(Machine machine) {
+    /**
+     * The state without the model's record of what each address should read. {@code MADV_FREE} changes that record even
+     * where the kernel ignores the call.
+     */
+    private static Machine withoutExpectedContents(Machine machine) {
         Machine stripped = machine;
         for (MmId mm : machine.mms().keys()) {
             stripped = stripped.withMm(

@@ -30,10 +30,21 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Completes the arguments of a hand-written step, and lists the steps that a state allows. */
+/**
+ * Completes a hand-written step. A line of a {@link StepFile} may omit arguments, such as the frame that a fault
+ * allocates. This class holds the values to try for each argument: the given one, or else its defaults in order of
+ * preference. Each combination of values is a <em>candidate</em> operation, and {@link #choose} picks the first that
+ * suits the current state.
+ *
+ * <p>A candidate is <em>possible</em> if the specification does not reject it. If none is possible, the <em>nearest
+ * miss</em> is chosen, so that the error message gives a useful reason: the first candidate that is rejected for
+ * something other than a {@link #WRONG_CHOICE}.
+ *
+ * <p>A parameter {@code inRelease} tells which operations the modelled Linux release has.
+ */
 public final class StepCandidates {
     /** The arguments that default to their first value, whether or not the step is then possible. */
-    private static final Set<String> FIXED =
+    private static final Set<String> DEFAULT_TO_FIRST_VALUE =
             Set.of("mm", "va", "len", "granule", "tag", "data", "mte", "busy", "races");
 
     /** The rejections that usually say only that another page, slot or child should have been chosen. */
@@ -50,9 +61,10 @@ public final class StepCandidates {
     /** The values to try for each argument, in order of preference. */
     private final List<List<@Nullable Object>> domains;
 
-    /** The positions of the arguments, by how fast they vary among the candidates. */
+    /** The indices of the arguments, starting with the one that varies fastest from one candidate to the next. */
     private final List<Integer> fastestFirst = new ArrayList<>();
 
+    /** The access by another CPU that the line asks to race with the step, or null. */
     private final @Nullable Race race;
 
     private StepCandidates(OpKind kind, List<List<@Nullable Object>> domains, @Nullable Race race) {
@@ -60,17 +72,22 @@ public final class StepCandidates {
         this.kind = kind;
         this.domains = domains;
         for (int arg = 0; arg < domains.size(); arg++) {
-            fastestFirst.add(kind.args().get(arg).name().equals("order") ? arg : 0, arg);
+            if (kind.args().get(arg).name().equals("order")) {
+                fastestFirst.add(arg);
+            } else {
+                fastestFirst.add(0, arg);
+            }
         }
     }
 
+    /** The candidates for a line. {@code file} is the file's name, for error messages. */
     static StepCandidates of(WrittenStep step, Bounds bounds, String file) throws CexException {
         List<List<@Nullable Object>> domains = new ArrayList<>();
         for (OpKind.Arg arg : step.kind().args()) {
             Word given = step.arguments().get(arg.name());
             List<@Nullable Object> values = new ArrayList<>();
             if (given == null && step.kind().type() == Pin.class && arg.name().equals("write")) {
-                // A read pin would hide that the page lacks its COW fault.
+                // Pin for writing by default. A read pin would succeed even if the file forgot the COW fault.
                 values.add(true);
             } else if (given == null) {
                 values.addAll(defaults(arg, bounds));
@@ -88,8 +105,8 @@ public final class StepCandidates {
     }
 
     /**
-     * Reads one step as a {@link StepFile} has it, and chooses the arguments that it omits. The step need not be
-     * possible.
+     * Parses one step in the syntax of a {@link StepFile}, and chooses the arguments that it omits. The step need not
+     * be possible.
      *
      * @throws CexException if the text is no step within the machine's bounds
      */
@@ -112,9 +129,7 @@ public final class StepCandidates {
         return new StepCandidates(kind, domains, null);
     }
 
-    /**
-     * The candidates that are possible. If none is, the one that comes nearest; and nothing if there is no candidate.
-     */
+    /** All possible candidates, or else only the nearest miss. Empty if there is no candidate at all. */
     public List<Op> possibleOrNearest(Machine machine) {
         List<Op> possible = candidates().filter(op -> op.guard(machine) == null).toList();
         if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
@@ -123,11 +138,12 @@ public final class StepCandidates {
         return List.of(choose(machine, null, op -> true));
     }
 
+    /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
     private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
         // A page or slot of "none" is an injected failure.
         values.removeIf(value -> value == null);
-        if (FIXED.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
+        if (DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
             return values.subList(0, 1);
         }
         if (arg.type() == Prot.class) {
@@ -139,28 +155,28 @@ public final class StepCandidates {
     }
 
     /** The first candidate that is rejected as expected, else the first possible one, else the nearest miss. */
-    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> release) {
+    Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
         Op chosen = null;
         if (expected instanceof Result.Rejected rejected) {
-            chosen = first(release.and(op -> op.guard(machine) == rejected.reason()));
+            chosen = first(inRelease.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = first(release.and(op -> op.guard(machine) == null));
+            chosen = first(inRelease.and(op -> op.guard(machine) == null));
         }
         if (chosen == null) {
-            chosen = first(release.and(op -> {
+            chosen = first(inRelease.and(op -> {
                 Rejection reason = op.guard(machine);
                 return reason != null && !WRONG_CHOICE.contains(reason);
             }));
         }
         if (chosen == null) {
-            chosen = first(release);
+            chosen = first(inRelease);
         }
         return chosen == null ? candidate(0) : chosen;
     }
 
-    /** One possible step of each operation, without the arguments that may be omitted or freely chosen. */
-    static List<String> possible(Machine machine, Predicate<Op> release) {
+    /** For an error message: one possible step of each kind of operation, {@link #abbreviated}. */
+    static List<String> possible(Machine machine, Predicate<Op> inRelease) {
         List<String> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
             List<List<@Nullable Object>> domains = new ArrayList<>();
@@ -168,7 +184,7 @@ public final class StepCandidates {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
             Op op = new StepCandidates(kind, domains, null)
-                    .first(release.and(candidate -> candidate.guard(machine) == null));
+                    .first(inRelease.and(candidate -> candidate.guard(machine) == null));
             if (op != null) {
                 steps.add(abbreviated(op));
             }
@@ -205,8 +221,9 @@ public final class StepCandidates {
     }
 
     /**
-     * The candidate of this number. The last argument varies fastest, but a smaller folio is tried only after all
-     * frames.
+     * The candidate with this index, which is read as a number with one digit for each argument. The last argument
+     * varies fastest. The folio order varies slower than all arguments before it, so a smaller folio is tried only
+     * after all frames.
      */
     private Op candidate(int index) {
         List<@Nullable Object> values = new ArrayList<>(Collections.<@Nullable Object>nCopies(domains.size(), null));

@@ -20,14 +20,24 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A file of model steps: a counterexample without its header, in which arguments and results are optional.
- * {@code checker/docs/step-files.md} describes the format.
+ * A parsed step file: a hand-written list of model operations, one on each line, that gives one exact interleaving.
+ * {@code checker/docs/step-files.md} describes the format. In short:
+ *
+ * <ul>
+ *   <li>Optional settings come first: {@code preset}, {@code bounds} and {@code profile} lines; see
+ *       {@link StepSettings}.
+ *   <li>A step is an optional number, the name of an operation, arguments such as {@code va=v1}, and optionally
+ *       {@code =} and the expected result. Omitted arguments are chosen when the step runs.
+ *   <li>The word {@code finish} completes the calls in progress, and {@code #} starts a comment.
+ * </ul>
+ *
+ * <p>A counterexample file without its header is a valid step file.
  */
 public final class StepFile {
     public static final String EXTENSION = ".steps";
 
     /** The line before and after the steps of a counterexample. */
-    private static final String RULE = "---";
+    private static final String SEPARATOR = "---";
 
     /** The rest of a wrapped line is indented, and begins with an argument or the result. */
     private static final Pattern CONTINUATION = Pattern.compile(" +[a-z]*=");
@@ -37,7 +47,7 @@ public final class StepFile {
     private final Bounds bounds;
     private final List<WrittenLine> lines;
 
-    /** One for each of the lines that is a step. */
+    /** For each line that is a step, in order, the operations that it may stand for. */
     private final List<StepCandidates> candidates = new ArrayList<>();
 
     private StepFile(String name, StepSettings settings, List<WrittenLine> lines) throws CexException {
@@ -56,7 +66,7 @@ public final class StepFile {
     /** Whether the text has a step, and nothing but steps, settings and comments. */
     public static boolean hasOnlySteps(byte[] bytes) {
         boolean hasStep = false;
-        for (Line line : lines("", bytes)) {
+        for (Line line : readLines("", bytes)) {
             String keyword = keyword(line.words()).text();
             if (Ops.named(keyword) != null) {
                 hasStep = true;
@@ -74,7 +84,7 @@ public final class StepFile {
         }
         StepSettings settings = new StepSettings(name);
         List<WrittenLine> steps = new ArrayList<>();
-        for (Line line : lines(name, bytes)) {
+        for (Line line : readLines(name, bytes)) {
             Words words = line.words();
             Word keyword = keyword(words);
             int number = line.pieces().get(0).number();
@@ -101,17 +111,18 @@ public final class StepFile {
      * The lines that are not blank, without their comments. Wrapped lines are joined, and a counterexample's footer is
      * left out.
      */
-    private static List<Line> lines(String name, byte[] bytes) {
+    private static List<Line> readLines(String name, byte[] bytes) {
         List<Line> lines = new ArrayList<>();
         int number = 0;
         for (String row : new String(bytes, StandardCharsets.UTF_8).lines().toList()) {
             number++;
-            String text =
-                    Texts.printable(row.split("#", 2)[0].replace('\t', ' ').stripTrailing());
-            if (text.equals(RULE) && !lines.stream().allMatch(StepFile::isSetting)) {
+            String withoutComment = row.split("#", 2)[0];
+            String text = Texts.printable(withoutComment.replace('\t', ' ').stripTrailing());
+            // A separator after the first step starts the footer. One before it is skipped.
+            if (text.equals(SEPARATOR) && !lines.stream().allMatch(StepFile::isSetting)) {
                 break;
             }
-            if (text.isEmpty() || text.equals(RULE)) {
+            if (text.isEmpty() || text.equals(SEPARATOR)) {
                 continue;
             }
             if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
@@ -120,6 +131,7 @@ public final class StepFile {
                 lines.add(new Line(name, text, List.of(new Line.Piece(0, number, 0))));
             }
         }
+        // Accept the spellings of earlier versions.
         return lines.stream().map(OldSteps::updated).toList();
     }
 
@@ -127,6 +139,7 @@ public final class StepFile {
         return StepSettings.KEYWORDS.contains(line.words().next().text());
     }
 
+    /** Appends a continuation to its line. The new piece records its line number and column, for error messages. */
     private static Line joined(Line start, String continuation, int number) {
         String rest = continuation.stripLeading();
         List<Line.Piece> pieces = new ArrayList<>(start.pieces());
@@ -165,13 +178,13 @@ public final class StepFile {
      */
     public LineResults runIn(LiveRun run) {
         StepRun steps = new StepRun(name, settings.release(), run);
-        Iterator<StepCandidates> ofSteps = candidates.iterator();
+        Iterator<StepCandidates> candidatesOfSteps = candidates.iterator();
         for (WrittenLine line : lines) {
             if (steps.isOver()) {
                 break;
             }
             if (line instanceof WrittenStep step) {
-                steps.take(step, ofSteps.next());
+                steps.take(step, candidatesOfSteps.next());
             } else {
                 steps.finish();
             }

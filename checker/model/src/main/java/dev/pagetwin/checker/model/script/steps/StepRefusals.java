@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Tells the author of a refused step which lines it lacks. */
+/**
+ * Advises the author of a {@link StepFile} when the specification rejects a step. The usual causes are two: earlier
+ * work is still in progress and needs a {@code finish} line, or the page needs a fault first. This class recognises
+ * both, and names the lines to add.
+ */
 public final class StepRefusals {
     /** The rejections of a step that would have to wait for other work. */
     private static final Set<Rejection> WAITING = Set.of(
@@ -30,7 +34,7 @@ public final class StepRefusals {
             Rejection.SWAPOFF_RUNNING);
 
     /** Enough for a swap-in, a COW fault and tag storage together. The limit ends a step that fails again and again. */
-    private static final int MOST_FAULT_STEPS = 12;
+    private static final int MAX_FAULT_STEPS = 12;
 
     private StepRefusals() {}
 
@@ -39,7 +43,7 @@ public final class StepRefusals {
         Op op = Raced.without(refused);
         Rejection reason = op.guard(machine);
         List<String> unfinished = Finishing.unfinished(machine);
-        boolean waits = reason != null && WAITING.contains(reason) || isOfBusyProcess(op, machine);
+        boolean waits = (reason != null && WAITING.contains(reason)) || isInBusyProcess(op, machine);
         if (waits && !unfinished.isEmpty()) {
             return "in progress: " + String.join(", ", unfinished) + "; add '" + Finish.WORD + "' before this step";
         }
@@ -51,8 +55,8 @@ public final class StepRefusals {
     }
 
     /** Whether user space takes the step in a process that is inside a call, or that a fork is still filling. */
-    private static boolean isOfBusyProcess(Op op, Machine machine) {
-        return isOfUserSpace(op)
+    private static boolean isInBusyProcess(Op op, Machine machine) {
+        return isUserStep(op)
                 && argument(op, "mm") instanceof MmId mm
                 && machine.alive(mm)
                 && machine.mmapLocked(mm);
@@ -60,13 +64,14 @@ public final class StepRefusals {
 
     /** The lines of the page faults that make a step of user space possible; empty if none do. */
     private static List<String> missingFaults(Op op, Machine start) {
-        if (!isOfUserSpace(op) || !(argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va)) {
+        if (!isUserStep(op) || !(argument(op, "mm") instanceof MmId mm && argument(op, "va") instanceof Va va)) {
             return List.of();
         }
         KernelGoals goals = new KernelGoals(start.bounds(), step -> true);
+        // Take the steps of a write fault, then those of a read fault, until the step becomes possible.
         Goal faults = goals.access(mm, va, /* write= */ true)
                 .then(goals.access(mm, va, /* write= */ false))
-                .firstSteps(MOST_FAULT_STEPS);
+                .firstSteps(MAX_FAULT_STEPS);
         List<String> lines = new ArrayList<>();
         Machine machine = start;
         while (op.guard(machine) != null) {
@@ -80,7 +85,7 @@ public final class StepRefusals {
         return lines;
     }
 
-    private static boolean isOfUserSpace(Op op) {
+    private static boolean isUserStep(Op op) {
         return Ops.kindOf(op).actor() != Actor.KERNEL;
     }
 

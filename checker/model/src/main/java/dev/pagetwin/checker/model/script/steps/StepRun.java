@@ -14,10 +14,17 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Takes the lines of a {@link StepFile} in a run. */
+/**
+ * Runs the lines of a {@link StepFile}, one at a time, on the specification and a design. It completes each step's
+ * arguments, refuses a step that is not possible with a message for the file's author, and collects the
+ * {@link LineResults}.
+ */
 final class StepRun {
     private final String file;
+
+    /** The Linux release that the file's preset names, or null. Only its operations may be used. */
     private final @Nullable LinuxRelease release;
+
     private final Predicate<Op> inRelease;
     private final LiveRun run;
     private final LineResults results = new LineResults();
@@ -74,6 +81,7 @@ final class StepRun {
         }
     }
 
+    /** The error for a step that cannot run, with a list of the steps that could. */
     private BadInput impossible(WrittenStep step, String reason) {
         List<String> possible = StepCandidates.possible(run.machine(), inRelease);
         return new BadInput(

@@ -21,12 +21,22 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The {@code preset}, {@code bounds} and {@code profile} lines of a {@link StepFile}. */
+/**
+ * The {@code preset}, {@code bounds} and {@code profile} lines at the top of a {@link StepFile}. A preset names a whole
+ * configuration. Bounds are sizes of the machine, such as {@code pages=4}. The profile sets the kernel's behaviour,
+ * such as {@code slotcache=off}.
+ *
+ * <p>All are optional. {@link #bounds} fills in what is missing, writes complete lines as a counterexample file has
+ * them, and has that file's {@link Parser} read them.
+ */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
 
     private final String file;
+
+    /** The given sizes by name. A {@link Word} knows its place in the file, for error messages. */
     private final Map<String, Word> sizes = new HashMap<>();
+
     private final Map<String, Word> profile = new TreeMap<>();
     private @Nullable Preset preset;
 
@@ -60,15 +70,22 @@ final class StepSettings {
         if (base == null) {
             InferredBounds.of(lines, sizes).forEach((name, size) -> defaults.put(name, size.toString()));
         } else {
-            defaults.putAll(pairs(Printer.bounds(base.bounds())));
+            defaults.putAll(parsePairs(Printer.bounds(base.bounds())));
         }
-        defaults.putAll(pairs(
+        defaults.putAll(parsePairs(
                 Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
-        Profile parsed = Parser.profile(completed(Parser.PROFILE, profile, defaults));
-        Bounds bounds = Parser.bounds(completed(Parser.SIZES, sizes, defaults), parsed);
-        // A preset may give either setting, but never gives both.
+        Profile parsed = Parser.profile(completedLine(Parser.PROFILE, profile, defaults));
+        Bounds bounds = Parser.bounds(completedLine(Parser.SIZES, sizes, defaults), parsed);
+        requireConsistent(bounds, parsed);
+        return bounds;
+        }
+        
+        /** Refuses settings that are valid alone but not together. */
+        private void requireConsistent(Bounds bounds, Profile parsed) throws CexException {
+        // If scrub= conflicts with regions=, point at one that the file has given. No preset has this conflict itself.
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
+            
             Parser.requireStorageForScrub(bounds, scrubOrRegions);
         }
         Word claim = profile.get("claim");
@@ -77,18 +94,21 @@ final class StepSettings {
         }
         LinuxRelease release = release();
         Word slotCache = profile.get("slotcache");
-        if (release != null && slotCache != null && parsed.slotCache() && !release.takes(new FlushSlot(SlotId.of(0)))) {
+        if (release != null && slotCache != null && parsed.slotCache() && !hasSlotCache(release)) {
             throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
-        }
-        return bounds;
+            }
     }
 
+    private static boolean hasSlotCache(LinuxRelease release) {
+        return release.takes(new FlushSlot(SlotId.of(0)));
+    }
+    
     /** Whether the file says anything about the size of the machine. */
     boolean hasBounds() {
         return preset != null || !sizes.isEmpty();
     }
 
-    /** The release that the preset names, or null. */
+    /** The release in the preset's name, as in {@code swap+fork@linux-5.10}; or null. */
     @Nullable
     LinuxRelease release() {
         Preset base = preset;
@@ -102,7 +122,7 @@ final class StepSettings {
 
     /** The given profile settings that this profile does not have. */
     List<String> missingFrom(Profile actual) {
-        Map<String, String> values = pairs(Printer.profile(actual));
+        Map<String, String> values = parsePairs(Printer.profile(actual));
         values.put("cpu", actual.cpu().text());
         List<String> missing = new ArrayList<>();
         profile.forEach((key, given) -> {
@@ -113,7 +133,8 @@ final class StepSettings {
         return missing;
     }
 
-    private static Map<String, String> pairs(String text) {
+    /** Parses text such as {@code mms=2 vas=4}. */
+    private static Map<String, String> parsePairs(String text) {
         Map<String, String> pairs = new HashMap<>();
         for (String pair : text.split(" ")) {
             int equals = pair.indexOf('=');
@@ -122,15 +143,19 @@ final class StepSettings {
         return pairs;
     }
 
-    /** The line as a counterexample would have it. Errors in given values point to their place in the file. */
-    private Words completed(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
+    /**
+     * Builds a line with {@code key=value} for each key: the given value, or else the default. A given value keeps its
+     * line and column in the file, so that the parser's errors point there.
+     */
+    private Words completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
         List<Line.Piece> pieces = new ArrayList<>(List.of(new Line.Piece(0, 1, 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {
-                int number = word.line().pieces().get(0).number();
-                pieces.add(new Line.Piece(text.length(), number, word.at() - key.length() - 1));
+                int lineNumber = word.line().pieces().get(0).number();
+                int keyColumn = word.at() - (key + "=").length();
+                pieces.add(new Line.Piece(text.length(), lineNumber, keyColumn));
             }
             String value = word == null ? defaults.get(key) : word.text();
             if (value != null) {

@@ -17,8 +17,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Each step with all its arguments and its result, and as comments the pages that it changes. The text is itself a file
- * of steps.
+ * Writes down a run of a step file for its author: each step with all its arguments and its result, followed by
+ * comments that show the new state of each page that it changed. The text is itself a valid step file.
  */
 public final class Transcript {
     /** With more addresses than this in all processes, the pages are shown only at the end. */
@@ -27,7 +27,10 @@ public final class Transcript {
     private static final String EMPTY = AbstractPage.EMPTY.toString();
 
     private final StringBuilder text = new StringBuilder();
-    private final Map<MmId, List<String>> shown = new HashMap<>();
+
+    /** For each process, the state of each of its pages as it was last printed. */
+    private final Map<MmId, List<String>> lastShown = new HashMap<>();
+
     private final LiveRun run;
     private final Twin twin;
     private int steps;
@@ -68,7 +71,7 @@ public final class Transcript {
         return text.toString();
     }
 
-    /** Neighbours that change to the same state share a line. */
+    /** Prints the pages whose state has changed. Adjacent pages that change to the same state share a line. */
     private void showChanges() {
         Machine machine = twin.machine();
         for (MmId mm : machine.bounds().mmIds()) {
@@ -77,7 +80,7 @@ public final class Transcript {
                             .with(AbstractPage.Flag.CONT, twin.implementation().isFolded(mm, va))
                             .toString())
                     .toList();
-            List<String> before = shown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
+            List<String> before = lastShown.getOrDefault(mm, Collections.nCopies(now.size(), EMPTY));
             int first = 0;
             while (first < now.size()) {
                 String state = now.get(first);
@@ -93,7 +96,7 @@ public final class Transcript {
                 }
                 first = Math.max(end, first + 1);
             }
-            shown.put(mm, now);
+            lastShown.put(mm, now);
         }
     }
 }

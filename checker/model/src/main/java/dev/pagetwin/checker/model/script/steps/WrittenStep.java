@@ -56,11 +56,12 @@ record WrittenStep(
         return new WrittenStep(line, kind, arguments, expected);
     }
 
-    /** The guard of a bulk step does not say which arguments it needs, so none of them can be chosen. */
+    /** Whether a line must give this argument. A bulk step needs all: its guard cannot tell which values would do. */
     private static boolean isRequired(OpKind kind, String key) {
         return REQUIRED.contains(key) || (key.equals("prot") && kind.type() == Mprotect.class) || isBulk(kind);
     }
 
+    /** Whether the operation is a {@link Bulk} step, which stands for many single steps. */
     static boolean isBulk(OpKind kind) {
         return Bulk.class.isAssignableFrom(kind.type());
     }
@@ -79,7 +80,7 @@ record WrittenStep(
         }
     }
 
-    /** A value may be decimal, as in a litmus test. */
+    /** Parses the expected result. Values from 10 to 15 may be written in decimal too, as in a litmus test. */
     private static Result result(Word phrase) throws CexException {
         return phrase.text().matches("1[0-5]")
                 ? new Result.Value(Integer.parseInt(phrase.text()))

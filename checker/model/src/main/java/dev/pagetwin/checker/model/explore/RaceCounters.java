@@ -1,0 +1,105 @@
+package dev.pagetwin.checker.model.explore;
+
+import dev.pagetwin.checker.model.explore.engine.Sink;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.id.FolioLock;
+import dev.pagetwin.spec.op.catalog.OpKind;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.Folio;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The group of {@link CoverageCounters} that counts races. A race is counted in each state in which two things are in
+ * progress at once. The counters are in this order:
+ *
+ * <ol>
+ *   <li>each pair of calls, in two processes;
+ *   <li>each call together with each kind of background work: reclaim, migration, writeback and swapoff.
+ * </ol>
+ */
+final class RaceCounters {
+    /** The kinds of call that a process can be in the middle of, such as a fork or a swap-in. */
+    private static final List<Class<?>> CALLS = Arrays.asList(Call.class.getPermittedSubclasses());
+
+    /** The kinds of background work, in the order of {@link #count}. */
+    private static final List<String> BACKGROUND_WORK = List.of("a locked folio", "migration", "writeback", "swapoff");
+
+    /** The name of each counter. */
+    static final List<String> NAMES = names();
+
+    /** The index of the first of these counters among all coverage counters. */
+    private final int firstCounter;
+
+    /** For each of the {@link #CALLS}, the number of processes that are in it. */
+    private final int[] processesInCall = new int[CALLS.size()];
+
+    RaceCounters(int firstCounter) {
+        this.firstCounter = firstCounter;
+    }
+
+    private static List<String> names() {
+        List<String> names = new ArrayList<>();
+        for (int first = 0; first < CALLS.size(); first++) {
+            for (int second = 0; second <= first; second++) {
+                names.add(callName(first) + " with " + callName(second));
+            }
+        }
+        for (String work : BACKGROUND_WORK) {
+            for (int call = 0; call < CALLS.size(); call++) {
+                names.add(callName(call) + " with " + work);
+            }
+        }
+        return List.copyOf(names);
+    }
+
+    private static String callName(int call) {
+        return OpKind.kebab(CALLS.get(call).getSimpleName());
+    }
+
+    /** Counts the races that are under way in a state. */
+    void count(Machine m, Sink sink) {
+        if (!m.mms().any(mm -> mm.call() != null)) {
+            return;
+        }
+        Arrays.fill(processesInCall, 0);
+        m.mms().forEach((id, mm) -> {
+            Call call = mm.call();
+            if (call != null) {
+                processesInCall[CALLS.indexOf(call.getClass())]++;
+            }
+        });
+
+        int counter = firstCounter;
+        for (int first = 0; first < processesInCall.length; first++) {
+            for (int second = 0; second <= first; second++) {
+                if (areBothInProgress(first, second)) {
+                    sink.count(counter);
+                }
+                counter++;
+            }
+        }
+        boolean[] backgroundWork = {
+            m.folios().any(folio -> folio.lock() == FolioLock.RECLAIM),
+            m.folios().any(folio -> folio.lock() == FolioLock.MIGRATION),
+            m.folios().any(Folio::writeback),
+            m.swapoffRunning()
+        };
+        for (boolean isRunning : backgroundWork) {
+            for (int processes : processesInCall) {
+                if (isRunning && processes > 0) {
+                    sink.count(counter);
+                }
+                counter++;
+            }
+        }
+    }
+
+    private boolean areBothInProgress(int firstCall, int secondCall) {
+        if (firstCall == secondCall) {
+            return processesInCall[firstCall] > 1;
+        }
+        return processesInCall[firstCall] > 0 && processesInCall[secondCall] > 0;
+    }
+}
