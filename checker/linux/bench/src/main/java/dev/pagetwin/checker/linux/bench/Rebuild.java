@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.guest.setup.Mirror;
 import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
-import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;

@@ -5,7 +5,7 @@ import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.setup.Llvm;
 import dev.pagetwin.checker.linux.run.LinuxTarget;
-import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.checkerframework.checker.nullness.qual.Nullable;

@@ -17,7 +17,7 @@ import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
-import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import dev.pagetwin.checker.model.script.steps.StepFile;

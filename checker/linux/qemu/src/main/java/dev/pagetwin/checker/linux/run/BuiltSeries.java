@@ -16,7 +16,7 @@ import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.CompileError;
-import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.MiddlePatch;
 import dev.pagetwin.checker.linux.series.kbuild.Warning;

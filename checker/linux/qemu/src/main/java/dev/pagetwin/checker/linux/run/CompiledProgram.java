@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.ProgramReport;
 import dev.pagetwin.checker.linux.report.Topic;
-import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.triage.ProgramJudge;
 import dev.pagetwin.checker.linux.verdict.GuestEvidence.GuestError;
 import dev.pagetwin.checker.linux.verdict.ProgramEvidence.ProgramEnd;

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
-import dev.pagetwin.checker.linux.series.kbuild.DebugOptions;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import java.nio.file.Path;
 import java.util.List;

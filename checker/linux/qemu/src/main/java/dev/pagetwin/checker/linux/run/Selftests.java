@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.run;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
-import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package dev.pagetwin.checker.linux.cli.watch;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.linux.guest.setup.BuiltKernel;
-import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import java.io.IOException;

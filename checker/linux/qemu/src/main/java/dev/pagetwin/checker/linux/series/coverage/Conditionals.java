@@ -2,8 +2,8 @@ package dev.pagetwin.checker.linux.series.coverage;
 
 import dev.pagetwin.checker.linux.common.csyntax.IfSection;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
-import dev.pagetwin.checker.linux.series.kbuild.Formula;
-import dev.pagetwin.checker.linux.series.kbuild.Truth;
+import dev.pagetwin.checker.linux.series.kbuild.config.Formula;
+import dev.pagetwin.checker.linux.series.kbuild.config.Truth;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;

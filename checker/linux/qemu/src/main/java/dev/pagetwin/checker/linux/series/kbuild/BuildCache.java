@@ -45,7 +45,7 @@ public final class BuildCache implements Closeable {
     private final Map<Path, FileLock> leases = new HashMap<>();
 
     /** The directories whose subdirectories can be evicted. */
-    enum Kind {
+    public enum Kind {
         WORKSPACES,
         KERNELS,
         INDEXES,
@@ -99,7 +99,7 @@ public final class BuildCache implements Closeable {
     }
 
     /** The directory of an entry, which need not exist yet. No process evicts it before {@link #close}. */
-    Path use(Kind kind, String name) throws IOException {
+    public Path use(Kind kind, String name) throws IOException {
         Path entry = directory(kind).resolve(name);
         if (!leases.containsKey(entry)) {
             leases.put(entry, Leases.share(root, entry));
@@ -109,7 +109,7 @@ public final class BuildCache implements Closeable {
     }
 
     /** Returns the file for a small cached result, and protects it as {@link #use} does. */
-    Path result(String key) throws IOException {
+    public Path result(String key) throws IOException {
         return use(Kind.RESULTS, key).resolve("result");
     }
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** The programs of the host that kbuild runs. pagetwin does not fetch these. */
-final class HostTools {
+public final class HostTools {
     /**
      * A script that uses each tool. Being on PATH is not enough: gcc needs libc's headers, and flex and bison need m4.
      */
@@ -46,7 +46,7 @@ final class HostTools {
     }
 
     /** Returns a sandbox that can also run the tools installed outside the system's directories. */
-    static Sandbox visibleIn(Sandbox sandbox) {
+    public static Sandbox visibleIn(Sandbox sandbox) {
         Sandbox withTools = sandbox;
         for (String name : HostPackages.KBUILD) {
             Path program = Subprocess.onPath(name);

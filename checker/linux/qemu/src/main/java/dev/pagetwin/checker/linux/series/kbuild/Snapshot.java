@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The sources of one version: the user's tree without its build products, plus an overlay. Only reads the tree. */
-final class Snapshot {
+public final class Snapshot {
     private static final Set<String> PRODUCT_SUFFIXES = Set.of(
             "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
     /** Generated files for which kbuild leaves no .cmd file. */
@@ -121,7 +121,7 @@ final class Snapshot {
      *
      * @param exists tells which other paths the tree has
      */
-    static boolean isProduct(String path, Predicate<String> exists) {
+    public static boolean isProduct(String path, Predicate<String> exists) {
         int start = path.lastIndexOf('/') + 1;
         String name = path.substring(start);
         return name.startsWith(".")
@@ -278,7 +278,7 @@ final class Snapshot {
      *
      * @throws BadInput for a symbolic link that leaves the tree
      */
-    static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {
+    public static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {
         Overlay.Entry entry = overlay.files().get(path);
         if (entry != null) {
             return entry;

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  * and its modification time. The copy has a manifest of what is on disk, and each object set has one of what make last
  * saw.
  */
-record SourceCopy(Workspace workspace, BuildProgress progress) {
+public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /** The time of the sources in a new set, in microseconds. All sets use the same, so that switching is cheap. */
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
@@ -155,7 +155,7 @@ record SourceCopy(Workspace workspace, BuildProgress progress) {
     }
 
     /** Writes a source file or symbolic link into an existing directory. */
-    static void write(Path file, Overlay.Entry entry) throws IOException {
+    public static void write(Path file, Overlay.Entry entry) throws IOException {
         // A dangling link may still be here.
         Files.deleteIfExists(file);
         if (entry.kind() == Overlay.Kind.SYMLINK) {

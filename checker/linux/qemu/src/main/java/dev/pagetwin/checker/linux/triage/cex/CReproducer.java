@@ -17,7 +17,7 @@ import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.search.translate.StepReplay;
 import dev.pagetwin.checker.linux.search.translate.Translator;
 import dev.pagetwin.checker.linux.search.translate.Untranslatable;
-import dev.pagetwin.checker.linux.series.kbuild.UserProgram;
+import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;

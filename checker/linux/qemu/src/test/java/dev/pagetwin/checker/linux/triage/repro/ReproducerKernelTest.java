@@ -10,7 +10,7 @@ import dev.pagetwin.checker.linux.guest.vm.SnapshotTest;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
-import dev.pagetwin.checker.linux.series.kbuild.ProgramBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.triage.cex.CReproducer;
 import dev.pagetwin.checker.litmus.syscall.Call;

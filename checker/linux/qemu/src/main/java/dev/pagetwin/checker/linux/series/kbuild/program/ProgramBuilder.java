@@ -1,5 +1,9 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.program;
 
+import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
+import dev.pagetwin.checker.linux.series.kbuild.HostTools;
+import dev.pagetwin.checker.linux.series.kbuild.Snapshot;
+import dev.pagetwin.checker.linux.series.kbuild.SourceCopy;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;

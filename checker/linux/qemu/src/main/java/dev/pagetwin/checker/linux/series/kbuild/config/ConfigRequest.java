@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.config;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param user the user's options in order; within a Kconfig choice the last one wins
  * @param full whether the user gave a whole .config and not a fragment
  */
-record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
+public record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
     /** The name of the shipped fragment. A file of that name is {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
@@ -47,7 +47,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
      *
      * @throws BadInput if the file is unreadable, malformed, empty or for another architecture
      */
-    static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
+    public static ConfigRequest read(@Nullable Path file, DebugOptions debug) {
         if (file == null) {
             return new ConfigRequest("default config", Map.of(), /* full= */ false, debug);
         }
@@ -74,7 +74,7 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
      *
      * @throws BadInput with the first malformed line
      */
-    static Map<String, String> parse(String origin, String text) {
+    public static Map<String, String> parse(String origin, String text) {
         Map<String, String> values = new LinkedHashMap<>();
         int number = 0;
         for (String line : text.lines().map(String::strip).toList()) {
@@ -98,25 +98,25 @@ record ConfigRequest(String origin, Map<String, String> user, boolean full, Debu
         values.put(option, value);
     }
 
-    ConfigRequest without(Set<String> options) {
+    public ConfigRequest without(Set<String> options) {
         Map<String, String> rest = new LinkedHashMap<>(user);
         options.forEach(rest::remove);
         return new ConfigRequest(origin, rest, full, debug);
     }
 
     /** Whether the user's fragment decides this option. */
-    boolean pins(String option) {
+    public boolean pins(String option) {
         return !full && user.containsKey(option);
     }
 
-    List<String> required() {
+    public List<String> required() {
         List<String> required = new ArrayList<>(KernelConfig.required());
         required.addAll(debug.options());
         return required;
     }
 
     /** The input for Kconfig, with {@code extra} switched on. */
-    String text(Collection<String> extra) {
+    public String text(Collection<String> extra) {
         Map<String, String> defaults = parse("default config", KernelConfig.enough());
         Map<String, String> values = full ? adaptFull(defaults) : addFragment(defaults);
         Stream.of(extra, required()).flatMap(Collection::stream).forEach(option -> append(values, option, "y"));

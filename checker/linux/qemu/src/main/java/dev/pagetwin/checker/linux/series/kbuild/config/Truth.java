@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.series.kbuild;
+package dev.pagetwin.checker.linux.series.kbuild.config;
 
 /** A three-valued truth, ordered so that "and" is the minimum and "or" the maximum. */
 public enum Truth {
