@@ -44,7 +44,14 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The runs of a litmus test on one design. */
+/**
+ * Runs all cases of a litmus test on one design, and holds the results as a {@link Column} of the outcome table. It
+ * also gives the verdicts of the test and its claims, and the notes that are printed below the table.
+ *
+ * <p>Three words recur here. A <em>family</em> is a set of cases that differ only in their choice for {@code any}. A
+ * <em>limit</em> is a known difference between the model and Linux, which makes some facts unknown. A <em>gap</em> is
+ * an outcome that a real kernel has shown although the model does not allow it.
+ */
 public final class DesignColumn implements Column {
     /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
     public static final int PAGE_SIZE = 4096;
@@ -53,7 +60,13 @@ public final class DesignColumn implements Column {
 
     private final CaseRunner runner;
     private final RunnableCases runnable;
+
+    /** The raw result of each case, by the case's key. */
     private final Map<Object, CaseResult> results;
+
+    /**
+     * The runs of each case that are shown in the table: without those that an {@code assume} line has filtered out.
+     */
     private final Map<Object, CaseRuns> runs = new HashMap<>();
     private final Stop stop;
     private long keptRuns;
@@ -71,6 +84,7 @@ public final class DesignColumn implements Column {
         CaseRunner runner = new CaseRunner(design, compare);
         Map<Object, CaseResult> results = new LinkedHashMap<>();
         String name = test.fileName() + " on " + design.name();
+        // Whether a case can run shows only when it is run, so this callback also collects the results.
         RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
             if (stop.requested()) {
                 return "interrupted";
@@ -91,19 +105,19 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * Adds the runs that meet the assumptions. If none does, all stay: the table then shows why the test is
-     * inconclusive.
+     * Moves the results of a family into the table, without the runs that break an {@code assume} line. If no run meets
+     * the assumptions, all are kept, so that the table shows why the test is inconclusive.
      */
     private void addFamily(List<Litmus.Case> family) {
         Litmus test = runnable.test();
-        boolean filters = meetsAssumptions(family);
+        boolean appliesAssumptions = meetsAssumptions(family);
         for (Litmus.Case testCase : family) {
             CaseResult result = resultOf(testCase);
             CaseRuns kept = runsOf(testCase);
             Variant variant = Variant.exactly(testCase.program());
             result.outcomes().forEach((ofProgram, tally) -> {
                 Answer outcome = testCase.choice().asWritten(ofProgram);
-                if (filters && test.rulesOut(testCase, outcome)) {
+                if (appliesAssumptions && test.rulesOut(testCase, outcome)) {
                     filteredRuns += tally.count();
                 } else {
                     kept.add(outcome, new CaseRuns.Tally(variant, testCase.program(), tally.count(), tally.release()));
@@ -170,7 +184,7 @@ public final class DesignColumn implements Column {
         for (Litmus.Case testCase : cases) {
             resultOf(testCase)
                     .limits()
-                    .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                            .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
                             .addAll(facts));
         }
         return limits;
@@ -181,7 +195,7 @@ public final class DesignColumn implements Column {
         return limitsMet(runnable.test().cases()).keySet();
     }
 
-    private List<String> warnings() {
+    private List<String> limitWarnings() {
         Litmus test = runnable.test();
         List<String> warnings = new ArrayList<>();
         limitsMet(test.cases()).forEach((limit, facts) -> {
@@ -260,8 +274,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * A result for each claim that does not hold, or cannot be judged. No claim fails only because the model
-     * {@code hasGap}.
+     * A result for each claim that does not hold, or cannot be judged. A claim that is broken only in cases where the
+     * model has a gap does not fail.
      */
     public List<TestResult> brokenClaims(Predicate<Litmus.Case> hasGap) {
         List<Litmus.Case> cases = runnable.test().cases();
@@ -298,9 +312,10 @@ public final class DesignColumn implements Column {
                     "the design fails in " + failed + " of "
                             + Phrases.count(test.cases().size(), "case")));
         }
-        return LitmusVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), limits()));
+        return LitmusVerdicts.judge(new Outcomes(table(), brokenClaims, keptRuns, stop.requested(), modelLimits()));
     }
 
+    /** Whether at least one run of a family meets the test's {@code assume} lines. */
     private boolean meetsAssumptions(List<Litmus.Case> family) {
         Litmus test = runnable.test();
         return family.stream()
@@ -308,7 +323,8 @@ public final class DesignColumn implements Column {
                         outcomesOf(testCase).stream().anyMatch(outcome -> !test.rulesOut(testCase, outcome)));
     }
 
-    private LitmusEvidence.ModelLimits limits() {
+    /** What the model could not run or tell, for the verdict. */
+    private LitmusEvidence.ModelLimits modelLimits() {
         String runsLeftOut = null;
         for (CaseResult result : results.values()) {
             if (runsLeftOut == null) {
@@ -358,13 +374,16 @@ public final class DesignColumn implements Column {
                 .toList();
     }
 
-    /** The lines that say what the runs have reached and left out, since a wrong question passes. */
+    /**
+     * The lines below the table, which say what the runs have reached and left out. A test that misses its target still
+     * passes, so the user needs them to trust a PASS.
+     */
     public List<String> notes() {
         OutcomeTable<DesignColumn> table = table();
         if (table.test().cases().isEmpty()) {
             return List.of();
         }
-        Set<String> statements = new LinkedHashSet<>(warnings());
+        Set<String> statements = new LinkedHashSet<>(limitWarnings());
         statements.addAll(ClaimCheck.witnessesIn(table));
         if (injectedRuns() > 0) {
             statements.add("fail-nth injected " + Phrases.count(injectedRuns(), "failure"));

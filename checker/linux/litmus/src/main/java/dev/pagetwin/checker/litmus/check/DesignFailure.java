@@ -17,7 +17,10 @@ import java.util.Set;
 
 /** A run of a litmus test in which a design diverges from the specification. */
 public record DesignFailure(Litmus test, Litmus.Case testCase, CaseResult.FailedRun run) {
-    /** The promises that a run breaks or, if there are none, what differs. */
+    /**
+     * A short reason by which failures are grouped: the promises that the run breaks or else the first field that
+     * differs, with its indexes replaced by {@code n}.
+     */
     static String reasonOf(CaseResult.FailedRun run) {
         Divergence divergence = run.divergence();
         if (!divergence.broken().isEmpty() || divergence.differences().isEmpty()) {

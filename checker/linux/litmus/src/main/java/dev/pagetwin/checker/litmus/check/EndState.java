@@ -20,7 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Shows the pages at the end of a test that has no {@code observe}, so that a PASS says which state it was about. */
+/**
+ * Prints the state of the pages at the end of a litmus test, so that the user can see which state a PASS was about. It
+ * runs the first case once more, with an {@code observe} of every mapped page appended. A test that has an
+ * {@code observe} of its own gets no such table.
+ */
 final class EndState {
     private static final int INDENT = 4;
 
@@ -59,6 +63,7 @@ final class EndState {
         return lines;
     }
 
+    /** An {@code observe} call for each stretch of pages that is mapped at the end of the program. */
     private static List<Call> observers(Program program) {
         Memory memory = Memory.initial(program.setup());
         for (Step step : Variant.inSequence(program).steps()) {
@@ -67,7 +72,11 @@ final class EndState {
         return AnyCalls.onAllPages(memory, Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"));
     }
 
-    /** Adds a row for each stretch of equal pages. */
+    /**
+     * Adds a row for each run of pages whose cells are equal.
+     *
+     * @param call the index of {@code observer} in the outcome
+     */
     private static void addRows(Table table, Call observer, Answer outcome, int call) {
         int first = 0;
         for (int page = 1; page <= observer.len(); page++) {

@@ -31,7 +31,13 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.function.Predicate;
 
-/** Runs litmus tests on designs, alone or beside kernels. Use it for one run. */
+/**
+ * Runs litmus tests on one or more designs, and turns their outcomes, claims and failures into test results. A failure
+ * is shrunk and written as a counterexample.
+ *
+ * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
+ * instance accumulates verdicts, so use it for one such call.
+ */
 public final class LitmusDesigns {
     /** A design, how it is judged, and the heading of its column. */
     public record Judged(String heading, Design design, Compare compare) {}
@@ -42,6 +48,8 @@ public final class LitmusDesigns {
     private final List<Judged> designs;
     private final FailureWriter writer;
     private final RunContext context;
+
+    /** Remarks for the last line of the output, such as that some cases were skipped. */
     private final Set<String> caveats = new LinkedHashSet<>();
 
     /**
@@ -72,21 +80,12 @@ public final class LitmusDesigns {
                 break;
             }
             if (designs.size() == 1) {
-                DesignColumn column = column(test, designs.get(0));
-                List<TestResult> judged = judge(designs.get(0), column, testCase -> false, column.lines());
-                if (!column.table().test().cases().isEmpty()) {
-                    judged.set(0, judged.get(0).withOutcomes(column.table().forReports()));
+                
+                results.addAll(runOnSingleDesign(test));
+                } else {
+                results.addAll(runOnSeveralDesigns(test));
                 }
-                results.addAll(judged);
-                continue;
-            }
-            JointTable table = new JointTable();
-            List<TestResult> ofColumns = addColumns(test, table);
-            if (!table.isEmpty()) {
-                results.add(LitmusVerdicts.judge(new JointOutcomes(table, ofColumns)));
-            }
-            results.addAll(ofColumns);
-        }
+                }
         addCoverage(results);
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(verdicts));
         caveats.forEach(conclusion::add);
@@ -107,19 +106,45 @@ public final class LitmusDesigns {
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
         addCoverage(results);
         List<String> notes = new ArrayList<>();
-        designs.forEach(judged -> notes.addAll(DesignCoverage.notes(judged.design, failed)));
+        designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
         return new RunResult(results, notes, String.join(", ", caveats), null, null);
     }
 
-    /** Adds a result for code of a design that has not run. */
+    /** The test's own result comes first, and carries the table. */
+    private List<TestResult> runOnSingleDesign(Litmus test) {
+        DesignColumn column = column(test, designs.get(0));
+        List<TestResult> results = judge(designs.get(0), column, testCase -> false, column.lines());
+        if (!column.table().test().cases().isEmpty()) {
+            results.set(0, results.get(0).withOutcomes(column.table().forReports()));
+        }
+        return results;
+    }
+
+    /** A result for the joint table comes first, and then the results of its columns. */
+    private List<TestResult> runOnSeveralDesigns(Litmus test) {
+        JointTable table = new JointTable();
+        List<TestResult> ofColumns = addColumns(test, table);
+        List<TestResult> results = new ArrayList<>();
+        if (!table.isEmpty()) {
+            results.add(LitmusVerdicts.judge(new JointOutcomes(table, ofColumns)));
+        }
+        results.addAll(ofColumns);
+        return results;
+    }
+
+    /** Adds a result for the code of each design that no test has executed. */
     private void addCoverage(List<TestResult> results) {
-        for (Judged judged : designs) {
-            List<TestResult> gaps = DesignCoverage.gaps(judged.design);
+        for (Judged subject : designs) {
+            List<TestResult> gaps = DesignCoverage.gaps(subject.design);
             results.addAll(gaps);
             verdicts.addAll(gaps);
         }
     }
 
+    /**
+     * Runs a test on each design, adds their columns to the table, and returns their results. If the table has kernels
+     * already, the reference design runs too, to mark the kernels' outcomes that the model does not allow.
+     */
     private List<TestResult> addColumns(Litmus test, JointTable table) {
         DesignColumn reference = null;
         if (!table.isEmpty()) {
@@ -127,45 +152,45 @@ public final class LitmusDesigns {
             table.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
         }
         List<TestResult> results = new ArrayList<>();
-        for (Judged judged : designs) {
+        for (Judged subject : designs) {
             DesignColumn column =
-                    reference != null && judged.design == Designs.reference() ? reference : column(test, judged);
+                    reference != null && subject.design == Designs.reference() ? reference : column(test, subject);
             if (!column.table().test().cases().isEmpty()) {
-                table.add(judged.heading, column.table());
+                table.add(subject.heading, column.table());
             }
-            for (TestResult result : judge(judged, column, table::hasGap, column.notes())) {
-                results.add(result.withName(result.name() + " on " + judged.heading));
+            for (TestResult result : judge(subject, column, table::hasGap, column.notes())) {
+                results.add(result.withName(result.name() + " on " + subject.heading));
             }
         }
         return results;
     }
 
-    private DesignColumn column(Litmus test, Judged judged) {
-        return DesignColumn.run(test, judged.design, judged.compare, context.progress(), context.stop());
+    private DesignColumn column(Litmus test, Judged subject) {
+        return DesignColumn.run(test, subject.design, subject.compare, context.progress(), context.stop());
     }
 
-    /** The results of the test, of the design's failures, and of the test's claims. */
+    /** Returns the verdict of the test, followed by the results of the design's failures and of the broken claims. */
     private List<TestResult> judge(
-            Judged judged, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
+            Judged subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
-            results.add(results.size() < MAX_SHRUNK ? shrunk(judged, failure) : unshrunk(failure));
+            results.add(results.size() < MAX_SHRUNK ? shrunk(subject, failure) : unshrunk(failure));
         }
         List<TestResult> claims = column.brokenClaims(hasGap);
         TestResult verdict = column.verdict(claims).withDetail(String.join("\n", detail));
         verdicts.add(verdict);
         caveats.addAll(column.caveats());
         boolean diverged = !results.isEmpty();
-        // With one signature, the test and its first failure count as one, also in a baseline.
+        // Results with equal signatures count as one failure, so the test takes the signature of its first failure.
         results.add(0, diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
         claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
         return results;
     }
 
-    private TestResult shrunk(Judged judged, DesignFailure failure) {
-        context.progress().at("shrinking a failure of " + judged.heading, 0, 0);
-        Counterexample cex = failure.shrunk(judged.design, judged.compare, context.stop());
-        return writer.write(cex, judged.design, Wrap.words("", failure.origin()));
+    private TestResult shrunk(Judged subject, DesignFailure failure) {
+        context.progress().at("shrinking a failure of " + subject.heading, 0, 0);
+        Counterexample cex = failure.shrunk(subject.design, subject.compare, context.stop());
+        return writer.write(cex, subject.design, Wrap.words("", failure.origin()));
     }
 
     private static TestResult unshrunk(DesignFailure failure) {

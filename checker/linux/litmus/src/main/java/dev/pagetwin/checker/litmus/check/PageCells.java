@@ -4,7 +4,13 @@ import dev.pagetwin.checker.litmus.Answer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Puts the facts of one page of an {@code observe} into words. A question mark stands for what is unknown. */
+/**
+ * Turns the facts that an {@code observe} call has for one page into three cells of the table that {@link EndState}
+ * prints, such as "writable, dirty", "anon, tagged" and "-". A question mark stands for what is unknown.
+ *
+ * @param call the index of the {@code observe} in the outcome
+ * @param page the index of the page in that call
+ */
 record PageCells(Answer outcome, int call, int page) {
     private static final String UNKNOWN = "?";
 
@@ -85,6 +91,7 @@ record PageCells(Answer outcome, int call, int page) {
         }
     }
 
+    /** Adds {@code fact=value}, unless the value is the usual one. */
     private void addNumber(List<String> words, String fact, String usual) {
         if (!value(fact).equals(usual)) {
             words.add(fact + "=" + (isUnknown(fact) ? UNKNOWN : value(fact)));

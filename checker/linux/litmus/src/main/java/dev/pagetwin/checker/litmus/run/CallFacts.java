@@ -27,7 +27,14 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Collects the facts and counters of one call in one run. */
+/**
+ * Collects what one call of a litmus test shows in one run on the model: its result, the data and tags that it reads,
+ * the state of the pages for {@code observe}, and counters such as {@code faults} or {@code vmstat.pswpin}. These named
+ * values are the call's <em>facts</em>.
+ *
+ * <p>{@link CaseRun} feeds it with the remarks and operations of the call's plan. A fact is reported as unknown if the
+ * run has met a known difference between the model and Linux that affects it ({@link ReachedLimits}).
+ */
 final class CallFacts {
     static final String PAGES_WRITTEN = "vmstat.pswpout";
     static final String ZEROES_SWAPPED = "vmstat.swpout_zero";
@@ -40,21 +47,28 @@ final class CallFacts {
             Set.of(PAGES_WRITTEN, ZEROES_SWAPPED, PAGES_READ, PAGES_MIGRATED, FAULTS, COPIES, PAGES_REUSED);
 
     private final Call call;
+
+    /** The granules that the call reads in each page. */
     private final List<Integer> granules;
-    private final Set<String> asked;
+    private final Set<String> askedFacts;
     private final ReachedLimits limits;
     private final DataValues data;
     private final Answer.Facts facts = new Answer.Facts();
     private final Map<String, Integer> counters = new HashMap<>();
-    private final Set<String> uncertain = new HashSet<>();
+    private final Set<String> unknownCounters = new HashSet<>();
     private String result = "0";
+
+    /** How many data values the call has reported. This tells the page and granule of the next one. */
     private int granulesRead;
     private boolean hasSwappedIn;
 
-    /** @param asked the names of the facts that the outcome has. Only those can make a limit show */
-    CallFacts(Call call, Set<String> asked, List<Integer> shownGranules, DataValues data, ReachedLimits limits) {
+    /**
+     * @param askedFacts the names of the facts that are part of the test's outcome. A limit is reported only if it
+     *     hides one of these
+     */
+    CallFacts(Call call, Set<String> askedFacts, List<Integer> shownGranules, DataValues data, ReachedLimits limits) {
         this.call = call;
-        this.asked = asked;
+        this.askedFacts = askedFacts;
         this.limits = limits;
         this.granules = call.type().takes(Arg.GRANULE) ? List.of(call.get(Arg.GRANULE)) : shownGranules;
         this.data = data;
@@ -71,34 +85,38 @@ final class CallFacts {
                 addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.merge(FAULTS, 1, Integer::sum);
-            case INJECTED, LACKS -> uncertain.add(FAULTS);
+            case INJECTED, LACKS -> unknownCounters.add(FAULTS);
             case LIMIT -> {}
         }
     }
 
     private void addFact(String name, String value, boolean isInSwap) {
-        facts.add(name, asked.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
+        facts.add(name, askedFacts.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
     }
 
     /** Notes the state in which the call begins. */
     void begin(Machine m) {
-        addSizes(m, -1);
+        addResidency(m, -1);
     }
 
     /** Notes that the call has returned. A limit that a later call meets does not touch its counters. */
     void end(Machine m) {
-        addSizes(m, 1);
-        for (String name : asked) {
+        addResidency(m, 1);
+        for (String name : askedFacts) {
             if (isCounted(name)
                     && limits.valueOf(name, measure(name), /* isInSwap= */ false)
                             .equals(Answer.UNKNOWN)) {
-                uncertain.add(name);
+                unknownCounters.add(name);
             }
         }
     }
 
-    private void addSizes(Machine m, int sign) {
-        for (String name : asked) {
+    /**
+     * Adds or subtracts the {@code smaps} sizes. Subtracted at the call's start and added at its end, they give the
+     * change.
+     */
+    private void addResidency(Machine m, int sign) {
+        for (String name : askedFacts) {
             Residency size = Residency.named(name);
             if (size != null) {
                 counters.merge(name, sign * size.in(m, MmId.of(call.mm())), Integer::sum);
@@ -133,15 +151,16 @@ final class CallFacts {
             counters.merge(PAGES_REUSED, 1, Integer::sum);
             if (hasSwappedIn) {
                 // Linux 6.12 may take the page over in the swap fault itself.
-                uncertain.add(PAGES_REUSED);
+                unknownCounters.add(PAGES_REUSED);
             }
         } else if (op instanceof SwapIn.Lookup) {
             hasSwappedIn = true;
         } else if (op instanceof Storage.Map) {
-            uncertain.add(FAULTS);
+            unknownCounters.add(FAULTS);
         }
     }
 
+    /** Counts a read from swap. A zero-filled folio needs no I/O, and does not count. */
     private void countRead(Machine m, @Nullable Pfn folio) {
         if (folio != null && !ReclaimPlans.isZeroFilled(m, folio)) {
             countFolio(PAGES_READ, m, folio);
@@ -152,6 +171,7 @@ final class CallFacts {
         counters.merge(counter, m.pagesOf(folio).size(), Integer::sum);
     }
 
+    /** Adds the facts of each page of an {@code observe} call. */
     void observe(PageFacts pages) {
         List<String> names = Answer.names(call).stream()
                 .filter(name -> !name.equals(Answer.RESULT))
@@ -167,13 +187,14 @@ final class CallFacts {
         return counters.containsKey(counter);
     }
 
+    /** The value of a counter, or {@link Answer#UNKNOWN} if the model cannot tell it. */
     String measure(String name) {
-        return isCounted(name) && !uncertain.contains(name)
+        return isCounted(name) && !unknownCounters.contains(name)
                 ? counters.getOrDefault(name, 0).toString()
                 : Answer.UNKNOWN;
     }
 
-    /** The facts that a kernel has for such a call too. */
+    /** The facts that this type of call always shows, as it does on a kernel. Counters are not among them. */
     Map<String, List<String>> shown() {
         Map<String, List<String>> shown = new LinkedHashMap<>();
         shown.put(Answer.RESULT, List.of(result));

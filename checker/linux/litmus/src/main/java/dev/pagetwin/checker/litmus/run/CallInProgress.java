@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Follows the {@link Plan} of one call. Litmus tests, step files and the live page all turn a call into steps here. */
+/**
+ * A call that is being executed on the model, one operation at a time. It holds what is left of the call's
+ * {@link Plan}. The caller asks for the possible {@link #moves}, and makes one of them with {@link #make}, until the
+ * call returns. Litmus tests, step files and the live web page all use this class.
+ */
 public final class CallInProgress {
     private final Choosing choosing;
     private final List<Op> steps = new ArrayList<>();
@@ -49,8 +53,8 @@ public final class CallInProgress {
             run.catchUp();
             return;
         }
-        // A fault first asks whether the page has tag storage. Plans have no rejected steps, but a design may wrongly
-        // say yes.
+        // A real fault first tries to map the page, and only then finds that its tag storage is missing. A plan leaves
+        // out that rejected step. It is added here, to catch a design that wrongly accepts it.
         if (op instanceof Storage.Reserve reserve) {
             run.take(new Storage.Map(reserve.mm(), reserve.va()));
         } else if (op instanceof Storage.Evacuate evacuate) {
@@ -88,6 +92,11 @@ public final class CallInProgress {
         });
     }
 
+    /**
+     * Makes the first possible move again and again.
+     *
+     * @param stateAfter makes a move, and returns the new state, or null to stop
+     */
     private @Nullable PlanMove finish(Machine start, BiFunction<PlanMove, Machine, @Nullable Machine> stateAfter) {
         Machine state = start;
         while (state != null) {

@@ -18,8 +18,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Sizes the machine for a program. A step's cost grows with the machine, so that has little more than the program can
- * use.
+ * Chooses the size of the model's machine ({@link Bounds}) for the program of a litmus test: how many processes,
+ * addresses, page frames and swap slots it has. Each step costs more on a larger machine, so the machine gets little
+ * more than the program can use.
  */
 final class CaseBounds {
     /** {@code CONT_PTES} with 4K pages. */
@@ -28,9 +29,17 @@ final class CaseBounds {
     /** Data pages for each page of tag storage. The real ratio would put every small test into one block. */
     private static final int STORAGE_RATIO = 2;
 
+    private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
+
+    /** Half of the frames are on each NUMA node. */
+    private static final int NODES = 2;
+
     private CaseBounds() {}
 
-    /** The simplest machine that the design applies to, if there is any. */
+    /**
+     * The simplest machine that the design can run on. It has contpte if there are large folios and the design allows
+     * that, or if the design needs it.
+     */
     static Bounds fitting(Program program, Design design) throws ModelLacks {
         Bounds plain = plain(program, design);
         Bounds wanted = design.managesTagStorage() ? withTagStorage(plain) : plain;
@@ -41,66 +50,72 @@ final class CaseBounds {
         return design.skipReason(wanted) == null ? wanted : contpte;
     }
 
+    /** A machine without contpte and without dynamic tag storage. */
     private static Bounds plain(Program program, Design design) throws ModelLacks {
         int processes = 1;
-        int vas = 1;
-        int offsets = 0;
+        int addresses = 1;
+        int filePages = 0;
         int granules = 1;
-        int mapped = 0;
-        int spare = 1;
+        int mappedPages = 0;
+        int spareFolios = 1;
         int order = FolioSizes.of(program.setup()).order();
         for (Call call : program.calls()) {
             processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
             granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
             if (call.type().takes(Arg.VA)) {
-                vas = Math.max(
-                        vas, Math.max(call.range().end(), call.destination().end()));
+                addresses = Math.max(
+                        addresses, Math.max(call.range().end(), call.destination().end()));
             }
-            if (call.is(Arg.MAP, "shared")
-                    || call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA)) {
-                offsets = Math.max(offsets, call.get(Arg.OFF) + call.len());
+            if (usesFile(call)) {
+                filePages = Math.max(filePages, call.get(Arg.OFF) + call.len());
             }
             switch (call.type()) {
-                case MMAP, FALLOCATE -> mapped += call.len();
-                case MREMAP -> mapped += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
-                case SOFT_OFFLINE, PIN -> spare++;
+                case MMAP, FALLOCATE -> mappedPages += call.len();
+                case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
+                case SOFT_OFFLINE, PIN -> spareFolios++;
                 case THP -> order = Math.max(order, FolioSizes.of(call).order());
-                case COLLAPSE -> order = Math.max(order, call.len() >> Bounds.MAX_ORDER > 0 ? Bounds.MAX_ORDER : 0);
+                case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
                 default -> {}
             }
         }
         if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
             // Pages from swap take the highest frames and others the lowest, and the new THP must fit between them.
-            spare++;
+            spareFolios++;
         }
         // As in a real page, the number of granules is a power of two.
         granules = Integer.highestOneBit(2 * granules - 1);
-        if (offsets > 0 && program.uses(Arg.GROW)) {
-            offsets = program.setup().get(Arg.PAGES);
+        if (filePages > 0 && program.uses(Arg.GROW)) {
+            filePages = program.setup().get(Arg.PAGES);
         }
-        // A large folio stays whole while any page of it is in use, beside the pages that have replaced the others.
+        // Each process may get its own copy of each page. Large folios need room for one more: such a folio stays
+        // allocated while any page of it is in use, beside the copies that have replaced its other pages.
         int copies = order == 0 || order == Bounds.MAX_ORDER ? processes : processes + 1;
-        int folios = (mapped + (1 << order) - 1) >> order;
+        int folios = (mappedPages + (1 << order) - 1) >> order;
         // Few programs copy every page. One that does run out of frames is skipped at that point.
-        int perNode = Math.min(Pfn.MAX / 2, (folios * copies + spare) << order);
-        if (mapped > perNode || offsets > CallPlans.MOST_OFFSETS) {
-            throw new ModelLacks("room for " + Math.max(offsets, mapped) + " pages");
+        int framesPerNode = Math.min(Pfn.MAX / NODES, (folios * copies + spareFolios) << order);
+        if (mappedPages > framesPerNode || filePages > CallPlans.MOST_OFFSETS) {
+            throw new ModelLacks("room for " + Math.max(filePages, mappedPages) + " pages");
         }
-        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(perNode, order);
+        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
         return new Bounds(
                 processes,
-                Math.min(Va.MAX, vas + temporaryPages(program, order)),
-                2 * perNode,
-                slots,
+                Math.min(Va.MAX, addresses + temporaryPages(program, order)),
+                NODES * framesPerNode,
+                        slots,
                 granules,
                 Content.TAGS,
                 CallPlans.DATA_VALUES,
                 profile(program.setup(), design),
-                offsets,
+                filePages,
                 order,
                 1,
                 0,
                 List.of());
+    }
+
+    private static boolean usesFile(Call call) {
+        boolean namesOffsetOnly = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
+        return call.is(Arg.MAP, "shared") || namesOffsetOnly;
     }
 
     private static boolean collapsesAfterSwap(Program program) {
@@ -115,7 +130,10 @@ final class CaseBounds {
         return order == 0 ? pages : 2 * pages;
     }
 
-    /** The free addresses by way of which an mremap reaches an overlapping range, with any alignment in a folio. */
+    /**
+     * The number of extra addresses for an mremap to an overlapping range, which is made as two moves by way of a free
+     * range.
+     */
     private static int temporaryPages(Program program, int order) {
         return program.calls().stream()
                 .filter(call -> call.type() == CallType.MREMAP && call.get(Arg.TO) != call.va())
@@ -124,7 +142,7 @@ final class CaseBounds {
                 .reduce(0, Math::max);
     }
 
-    /** Without the swap slot cache, a freed slot is the next one to be used. */
+    /** The kind of swap device. The swap slot cache is off, so that a freed slot is the next one to be used. */
     private static Profile profile(Call setup, Design design) throws ModelLacks {
         boolean asynchronous = setup.is(Arg.SWAP, "loop") || setup.is(Arg.SWAP, "file");
         Profile.Device device = asynchronous ? Profile.Device.ASYNC : Profile.Device.SYNC;
@@ -136,19 +154,19 @@ final class CaseBounds {
     }
 
     /**
-     * Each node begins with its tag storage. Untagged pages land there first, and must move when a tagged page needs
-     * the block.
+     * Adds dynamic tag storage at the start of each node. Untagged pages are allocated there first, and so have to move
+     * when a tagged page needs the block.
      */
     private static Bounds withTagStorage(Bounds plain) throws ModelLacks {
-        int tagPages = plain.pages() / 2;
-        int perNode = (1 + STORAGE_RATIO) * tagPages;
-        if (2 * perNode > Pfn.MAX) {
+        int tagPages = plain.pages() / NODES;
+        int framesPerNode = (1 + STORAGE_RATIO) * tagPages;
+        if (NODES * framesPerNode > Pfn.MAX) {
             throw new ModelLacks("room for the tag storage of " + plain.pages() + " pages");
         }
-        List<Region> regions = Stream.of(0, perNode)
+        List<Region> regions = Stream.of(0, framesPerNode)
                 .map(start -> new Region(
-                        start + tagPages, perNode - tagPages, start, tagPages, 1 << plain.order(), STORAGE_RATIO))
+                        start + tagPages, framesPerNode - tagPages, start, tagPages, 1 << plain.order(), STORAGE_RATIO))
                 .toList();
-        return plain.withPages(2 * perNode).withRegions(regions);
+        return plain.withPages(NODES * framesPerNode).withRegions(regions);
     }
 }

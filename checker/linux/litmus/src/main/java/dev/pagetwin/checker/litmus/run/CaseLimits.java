@@ -12,9 +12,15 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** What the model lacks of a case as a whole. The table of calls says what it lacks of a single call. */
+/**
+ * Rejects a case of a litmus test that the model cannot run, before any run starts. It checks the settings, and
+ * combinations of calls. {@link CallPlans#lacking} checks each single call.
+ */
 final class CaseLimits {
-    /** The settings that the model follows with every value. Its races are those of any number of CPUs. */
+    /**
+     * The settings that the model supports. The number of CPUs does not matter, since the model tries every
+     * interleaving.
+     */
     private static final Set<Arg> SETTINGS =
             EnumSet.of(Arg.PAGES, Arg.ORDER, Arg.SMALLER, Arg.SWAP, Arg.CPUS, Arg.READAHEAD, Arg.SETTLED);
 
@@ -46,8 +52,9 @@ final class CaseLimits {
         checkKsm(program.calls());
     }
 
-    private static void require(boolean followed, Call call, Arg arg, String advice) throws ModelLacks {
-        if (!followed) {
+    /** Throws unless {@code isSupported}, and names the argument with its value, followed by {@code advice}. */
+    private static void require(boolean isSupported, Call call, Arg arg, String advice) throws ModelLacks {
+        if (!isSupported) {
             throw new ModelLacks(call.type().text() + " " + arg.text() + "=" + call.word(arg) + advice);
         }
     }
@@ -61,7 +68,10 @@ final class CaseLimits {
         }
     }
 
-    /** ksmd also scans the ranges of earlier calls, wherever fork and mremap have taken them. */
+    /**
+     * Allows {@code ksm} calls on one range only. ksmd also scans the ranges of earlier calls, wherever fork and mremap
+     * have taken them, and the model does not.
+     */
     private static void checkKsm(List<Call> calls) throws ModelLacks {
         Call earlier = null;
         boolean hasSpread = false;

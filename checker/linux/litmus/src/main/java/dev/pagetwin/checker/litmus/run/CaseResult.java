@@ -11,7 +11,7 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What {@code new CaseRunner(design, compare).run(test, testCase)} has found.
+ * The result of all runs of one case of a litmus test on one design, from {@link CaseRunner#run}.
  *
  * @param skipReason the call, argument or setting that the model or the design lacks; null if the case has run
  * @param outcomes the runs with each outcome. A run that has failed has no outcome

@@ -24,9 +24,21 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One run of a case. The first call of a race is one thread, and its other calls are a second. */
+/**
+ * One run of a case of a litmus test: executes its calls on a design, in lockstep with the specification, and collects
+ * the outcome.
+ *
+ * <p>Each call is executed move by move along its plan ({@link CallInProgress}). In a race, the first call is one
+ * thread, and the other calls are a second. Wherever several moves are possible, {@link Decisions} picks one, so that
+ * the runs of a case together cover all of them.
+ *
+ * <p>Linux has state that the model lacks. Small trackers, such as {@link VmaOrigins}, follow each step to notice where
+ * that state could matter. They record a <em>limit</em> there, which makes the affected facts unknown.
+ */
 final class CaseRun {
-    /** The calls of one thread, by their index in the program. */
+    /**
+     * One thread. It has to make the program's calls from the index {@code call} up to, but not including, {@code end}.
+     */
     private static final class Task {
         int call;
         final int end;
@@ -84,7 +96,7 @@ final class CaseRun {
         return limits.hidden();
     }
 
-    /** Makes the calls. Returns the outcome, which means nothing if the run is over. */
+    /** Makes all calls, and returns the outcome. The outcome means nothing if the design has failed on the way. */
     Answer makeCalls() throws ModelLacks {
         int first = 0;
         while (first < calls.size()) {
@@ -97,8 +109,8 @@ final class CaseRun {
     }
 
     /**
-     * Most choices of readahead leave no trace once the pages are back. Without this, those of each swap-in would
-     * multiply.
+     * Stops exploring alternatives if an earlier run has reached the same state. Most choices of readahead leave no
+     * trace once the pages are back, and without this the choices of all swap-ins would multiply.
      */
     private void mergeWithEarlierRun(int nextCall) {
         if (hadChoiceOfReadahead && !run.isOver()) {
@@ -117,32 +129,37 @@ final class CaseRun {
                 .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
     }
 
+    /** Runs two threads until both are done. Outside a race, the second thread has no calls. */
     private void interleave(Task first, Task second) throws ModelLacks {
         Task running = first;
         boolean hasStarted = false;
         while (!(first.isDone() && second.isDone()) && !run.isOver()) {
             Task other = running == first ? second : first;
             List<PlanMove> moves = moves(running);
-            int own = moves.size();
-            if (own != 1 || running.current == null || isPreemptible(moves.get(0))) {
+            int ownMoves = moves.size();
+            boolean maySwitchThread = ownMoves != 1 || running.current == null || isPreemptible(moves.get(0));
+            if (maySwitchThread) {
                 moves.addAll(moves(other));
             }
             if (moves.isEmpty()) {
                 throw new ModelLacks("a way to go on with " + calls.get((running.isDone() ? other : running).call));
             }
             hadChoiceOfReadahead |= moves.size() > 1 && moves.stream().anyMatch(move -> move.op() instanceof Readahead);
-            int chosen = decisions.choose(moves.size(), own > 0 && hasStarted ? own : moves.size());
-            if (chosen >= own) {
+            // A move of the other thread is a preemption only if the running thread has started and could go on.
+            int firstPreempting = ownMoves > 0 && hasStarted ? ownMoves : moves.size();
+            int chosen = decisions.choose(moves.size(), firstPreempting);
+            if (chosen >= ownMoves) {
                 running = other;
             }
             hasStarted = true;
-            make(running, moves.get(chosen));
+            makeMove(running, moves.get(chosen));
         }
     }
 
     /**
-     * A call holds {@code mmap_lock} from unmapping a range to mapping it again, and from one VMA to the next. And
-     * nothing depends on when it returns.
+     * Whether the other thread may run before this move, in the middle of a call. It may not before an mmap or mprotect
+     * step: the call still holds {@code mmap_lock} from unmapping the range, or from the previous VMA. It need not
+     * before a plain return, whose timing changes nothing, unless the return delivers a signal.
      */
     private static boolean isPreemptible(PlanMove move) {
         Op op = move.op();
@@ -168,47 +185,61 @@ final class CaseRun {
         return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), choosing);
     }
 
-    private void make(Task task, PlanMove move) throws ModelLacks {
-        CallFacts shown = facts.get(task.call);
+    private void makeMove(Task task, PlanMove move) throws ModelLacks {
+        CallFacts callFacts = facts.get(task.call);
         for (Remark remark : move.remarks()) {
-            if (remark.kind() == Remark.Kind.LACKS) {
-                throw new ModelLacks(remark.value());
-            }
-            if (remark.kind() == Remark.Kind.INJECTED && !hasInjected) {
-                hasInjected = true;
-                effects.addInjectedRun();
-            }
-            if (remark.kind() == Remark.Kind.LIMIT) {
-                limits.add(PlanLimit.valueOf(remark.value()));
-            }
-            shown.add(remark);
+            noteRemark(remark);
+            callFacts.add(remark);
         }
         if (task.current == null) {
-            shown.begin(run.machine());
+            callFacts.begin(run.machine());
         }
         CallInProgress current = callOf(task);
         Op op = move.op();
         if (op != null) {
-            Machine before = run.machine();
-            settings.check(op, before);
-            if (op instanceof SwapIn.Lookup fault
-                    && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
-                limits.add(PlanLimit.ORDER_OF_SLOTS);
-            }
-            current.make(move, run);
-            choosing.afterStep(run.machine());
-            dirtyBits.afterStep(op, before, run.machine());
-            if (run.twin().result().equals(Result.OK)) {
-                shown.count(op, before, run.machine());
-                vmaOrigins.afterStep(op, before);
-                slotOrigins.afterStep(op, before);
-            }
+            takeOperation(current, move, op, callFacts);
             task.current = current;
-            return;
+        } else {
+            current.make(move, run);
+            endCall(calls.get(task.call), callFacts);
+            task.call++;
+            task.current = null;
+        }
+    }
+
+    private void noteRemark(Remark remark) throws ModelLacks {
+        if (remark.kind() == Remark.Kind.LACKS) {
+            throw new ModelLacks(remark.value());
+        }
+        if (remark.kind() == Remark.Kind.INJECTED && !hasInjected) {
+            hasInjected = true;
+            effects.addInjectedRun();
+        }
+        if (remark.kind() == Remark.Kind.LIMIT) {
+            limits.add(PlanLimit.valueOf(remark.value()));
+        }
+    }
+
+    /** Takes the operation of a move, and tells the trackers about it. */
+    private void takeOperation(CallInProgress current, PlanMove move, Op op, CallFacts callFacts) throws ModelLacks {
+        Machine before = run.machine();
+        settings.check(op, before);
+        if (op instanceof SwapIn.Lookup fault && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
+            limits.add(PlanLimit.ORDER_OF_SLOTS);
         }
         current.make(move, run);
-        Call call = calls.get(task.call);
-        if (run.machine().bounds().order() > 0 && vmaOrigins.divideAFolio(run.machine())) {
+        choosing.afterStep(run.machine());
+        dirtyBits.afterStep(op, before, run.machine());
+        if (run.twin().result().equals(Result.OK)) {
+            callFacts.count(op, before, run.machine());
+            vmaOrigins.afterStep(op, before);
+            slotOrigins.afterStep(op, before);
+        }
+    }
+
+    /** Checks the state after a call for limits, and completes the call's facts. */
+    private void endCall(Call call, CallFacts callFacts) {
+        if (run.machine().bounds().order() > 0 && vmaOrigins.hasBoundaryInFolio(run.machine())) {
             limits.add(PlanLimit.UNMERGED_VMAS);
         }
         if (settings.isSwapHalfFull(run.machine())) {
@@ -218,13 +249,11 @@ final class CaseRun {
             limits.afterMadvFree();
         }
         if (call.type() == CallType.OBSERVE && !run.isOver()) {
-            shown.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, choosing));
+            callFacts.observe(new PageFacts(run, MmId.of(call.mm()), dirtyBits, choosing));
         }
-        shown.end(run.machine());
-        choosing.afterCall(/* knowsVmas= */ !vmaOrigins.divideAVma(run.machine()));
+        callFacts.end(run.machine());
+        choosing.afterCall(/* knowsVmas= */ !vmaOrigins.hasHiddenBoundary(run.machine()));
         settings.update(call);
-        effects.add(shown, run.machine());
-        task.call++;
-        task.current = null;
+        effects.add(callFacts, run.machine());
     }
 }

@@ -20,15 +20,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Runs a case of a litmus test on a design: once for each interleaving, each injected failure, each choice of
- * readahead, and each release of Linux that acts differently. A design cannot be copied, so each run starts at boot.
- * Those with the fewest preemptions come first.
+ * Runs one case of a litmus test on a design in every possible way, and collects the outcomes and failures. There is a
+ * run ({@link CaseRun}) for each interleaving, each injected failure, each choice of readahead, and each release of
+ * Linux that acts differently.
+ *
+ * <p>A design's state cannot be copied, so each run starts at boot. The runs with the fewest preemptions come first.
+ * When a budget of work is used up, the rest are left out, and the result says so.
  */
 public final class CaseRunner {
-    /** No further run of a case starts after this many steps, each weighted by the size of the machine. */
+    /** The budget of a case: no further run starts after this many steps, each weighted by the size of the machine. */
     private static final long MOST_WORK = 30_000_000;
 
-    /** The runs that a case gets whatever they cost. One with a THP uses up the work in a run or two. */
+    /** The runs that a case gets whatever they cost. A case with a THP would otherwise get only one or two. */
     private static final int LEAST_RUNS = 16;
 
     /** What a step costs on the smallest machine. */
@@ -90,6 +93,7 @@ public final class CaseRunner {
         throw new Unsupported(test.name() + ": no run of its first case meets the assumptions");
     }
 
+    /** Makes runs until {@link Decisions} has no more, or the budget is used up. */
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
         Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
         Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
@@ -101,11 +105,11 @@ public final class CaseRunner {
         long work = 0;
         for (int started = 0; (started < LEAST_RUNS || work < mostWork) && decisions.startNextRun(); started++) {
             LiveRun run = boot(bounds);
-            CaseRun calls = new CaseRun(testCase, run, decisions, effects, data);
+            CaseRun caseRun = new CaseRun(testCase, run, decisions, effects, data);
             Answer outcome;
             List<Op> stepsOfCalls;
             try {
-                outcome = calls.makeCalls();
+                outcome = caseRun.makeCalls();
                 stepsOfCalls = List.copyOf(run.ops());
                 end(run);
             } catch (ModelLacks lack) {
@@ -121,8 +125,8 @@ public final class CaseRunner {
                 failures.putIfAbsent(divergence.brief(), new CaseResult.FailedRun(bounds, run.ops(), divergence));
             } else {
                 SizedRun steps = new SizedRun(bounds, stepsOfCalls);
-                outcomes.merge(outcome, new CaseResult.Runs(1, steps, calls.release()), CaseResult.Runs::plus);
-                calls.limits()
+                outcomes.merge(outcome, new CaseResult.Runs(1, steps, caseRun.release()), CaseResult.Runs::plus);
+                caseRun.limits()
                         .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
                                 .addAll(facts));
             }
@@ -145,6 +149,7 @@ public final class CaseRunner {
         return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
     }
 
+    /** Tears the machine down, which also checks the design for leaks. */
     private static void end(LiveRun run) throws ModelLacks {
         Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {

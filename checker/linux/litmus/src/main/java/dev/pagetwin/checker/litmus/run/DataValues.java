@@ -13,70 +13,88 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates the model's data back into a test's. A page of the model has one of 16 values, and a test writes any byte
- * to any granule. So the value stands for the granules that the test writes, and for the one byte of its kind that can
- * reach the address.
+ * Translates the model's page data back into the byte that a litmus test has written.
+ *
+ * <p>A test can write any byte to any granule. A page of the model holds just one of 16 values
+ * ({@link CallPlans#dataValue}), so the translation loses information. This class looks at all writes of the program.
+ * If only one written byte has the model's value and can have reached the address, that is the answer. Otherwise the
+ * data is reported as unknown.
  */
 final class DataValues {
+    /** The granules from {@code first} up to, but not including, {@code end}. */
+    private record GranuleRange(int first, int end) {
+        boolean contains(int granule) {
+            return first <= granule && granule < end;
+        }
+    }
+
+    /** Every byte that the program writes. */
     private final Set<Integer> bytes = new HashSet<>();
+
+    /** For each address, the bytes that are written to it or that mremap moves to it. */
     private final Map<Integer, Set<Integer>> bytesByAddress = new HashMap<>();
-    private final Set<List<Integer>> granuleRanges = new HashSet<>();
+    private final Set<GranuleRange> granuleRanges = new HashSet<>();
 
     /** Whether some call gives the granules of a page different bytes. */
-    private final boolean varies;
+    private final boolean variesByGranule;
 
     /** Whether data can reach another address through the file. */
-    private final boolean shares;
+    private final boolean usesFile;
 
     DataValues(Program program) throws ModelLacks {
-        varies = program.calls().stream()
+        variesByGranule = program.calls().stream()
                 .anyMatch(call ->
                         call.type().takes(Arg.DATA) && call.is(Arg.VARY, "by-granule") && call.has(Arg.GRANULES));
-        shares = program.uses(Arg.MAP);
-        // A store that is written after a racing mremap can still come before it.
+        usesFile = program.uses(Arg.MAP);
+        // In a race, a store that follows an mremap in the file may run before it. A second pass covers that.
         int passes = program.uses(Arg.RACE) ? 2 : 1;
         for (int pass = 0; pass < passes; pass++) {
             for (Call call : program.calls()) {
                 for (int i = 0; call.type().takes(Arg.DATA) && i < call.len(); i++) {
                     int written = call.written(i, call.get(Arg.GRANULE));
                     bytes.add(written);
-                    at(bytesByAddress, call.va() + i).add(written);
-                    granuleRanges.add(List.of(call.get(Arg.GRANULE), call.get(Arg.GRANULE) + call.get(Arg.GRANULES)));
+                    bytesAt(bytesByAddress, call.va() + i).add(written);
+                    int firstGranule = call.get(Arg.GRANULE);
+                    granuleRanges.add(new GranuleRange(firstGranule, firstGranule + call.get(Arg.GRANULES)));
                 }
                 for (int i = 0; call.type() == CallType.MREMAP && i < call.len(); i++) {
-                    at(bytesByAddress, call.get(Arg.TO) + i).addAll(at(bytesByAddress, call.va() + i));
+                    bytesAt(bytesByAddress, call.get(Arg.TO) + i).addAll(bytesAt(bytesByAddress, call.va() + i));
                 }
             }
         }
-        // The kernel looks at data too: for zero-filled pages, and for equal ones.
-        boolean uneven = varies || granuleRanges.size() > 1;
-        boolean merges = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
-        if (uneven && (merges || bytes.contains(0))) {
+        // The kernel also looks at data, to find zero-filled and equal pages. One value for a page must suffice for that.
+        boolean hasUnevenPages = variesByGranule || granuleRanges.size() > 1;
+        boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
+        if (hasUnevenPages && (usesKsm || bytes.contains(0))) {
             throw new ModelLacks("different data in the granules of a page");
         }
-        if (merges && bytes.stream().map(CallPlans::dataValue).distinct().count() < bytes.size()) {
+        if (usesKsm && bytes.stream().map(CallPlans::dataValue).distinct().count() < bytes.size()) {
             throw new ModelLacks("ksm with data above " + (CallPlans.DATA_VALUES - 1));
         }
     }
 
-    private static Set<Integer> at(Map<Integer, Set<Integer>> byAddress, int va) {
+    private static Set<Integer> bytesAt(Map<Integer, Set<Integer>> byAddress, int va) {
         return byAddress.computeIfAbsent(va, absent -> new HashSet<>());
     }
 
-    /** The fact {@code data} of a granule whose page has this value in the model. */
+    /**
+     * Returns the byte that a test reads from a granule, or {@link Answer#UNKNOWN}.
+     *
+     * @param value the model's value of the page
+     */
     String fact(String value, int va, int granule) {
         if (value.equals(Answer.NOTHING)) {
             return value;
         }
         if (value.equals("0")
-                || granuleRanges.stream().noneMatch(range -> range.get(0) <= granule && granule < range.get(1))) {
+                || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
             return "0";
         }
-        List<Integer> candidates = (shares ? bytes : at(bytesByAddress, va))
-                .stream()
+        Set<Integer> reachable = usesFile ? bytes : bytesAt(bytesByAddress, va);
+        List<Integer> candidates = reachable.stream()
                         .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
                         .toList();
-        return candidates.size() == 1 && granuleRanges.size() == 1 && !varies
+        return candidates.size() == 1 && granuleRanges.size() == 1 && !variesByGranule
                 ? candidates.get(0).toString()
                 : Answer.UNKNOWN;
     }

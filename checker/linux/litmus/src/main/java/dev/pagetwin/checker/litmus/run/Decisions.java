@@ -10,51 +10,69 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Enumerates the runs of a case. A run repeats the decisions of an earlier one up to a point, and takes another option
- * there.
+ * Enumerates the runs of a case by replaying decisions, as a stateless model checker does.
+ *
+ * <p>A run calls {@link #choose} wherever it has several options. The first run always takes option 0, and each option
+ * that it does not take is queued as a {@link Branch}. A later run repeats the decisions up to its branch, takes the
+ * other option there, and queues the alternatives of the decisions after it. Branches with fewer preemptions run first.
  */
 final class Decisions {
-    /** A run that takes an option at its n-th decision, and the first option at each later one. */
+    /**
+     * A run that repeats its parent up to one decision, takes another option there, and option 0 at each later
+     * decision.
+     *
+     * @param decision the index of that decision in the run
+     * @param preemptions how many of the run's options preempt a thread
+     * @param serial the order in which the branches were queued
+     */
     private record Branch(@Nullable Branch parent, int decision, int option, int preemptions, long serial) {}
 
     private static final Branch ROOT = new Branch(null, -1, 0, 0, 0);
 
-    private final Queue<Branch> open =
+    private final Queue<Branch> pending =
             new PriorityQueue<>(Comparator.comparingInt(Branch::preemptions).thenComparingLong(Branch::serial));
-    private final Map<Integer, Integer> repeated = new HashMap<>();
+
+    /** The options that the current run has to take, by the index of the decision. At all others it takes option 0. */
+    private final Map<Integer, Integer> replayedOptions = new HashMap<>();
     private Branch current = ROOT;
     private int nextDecision;
-    private long branches;
+    private long branchCount;
+
+    /** The states that were passed to {@link #revisits}. */
     private final Set<Object> states = new HashSet<>();
-    private boolean branchesOut;
+    private boolean queuesAlternatives;
 
     Decisions() {
-        open.add(ROOT);
+        pending.add(ROOT);
     }
 
     /** Returns false if every run has been made. */
     boolean startNextRun() {
-        if (open.isEmpty()) {
+        if (pending.isEmpty()) {
             return false;
         }
-        current = open.remove();
+        current = pending.remove();
         nextDecision = 0;
-        branchesOut = true;
-        repeated.clear();
+        queuesAlternatives = true;
+        replayedOptions.clear();
         for (Branch branch = current; branch != null; branch = branch.parent()) {
-            repeated.put(branch.decision(), branch.option());
+            replayedOptions.put(branch.decision(), branch.option());
         }
         return true;
     }
 
-    /** Chooses one of some options, counted from 0. Each from {@code firstPreempting} on preempts a thread. */
+    /**
+     * Makes the run's next decision, and returns the option to take, from 0.
+     *
+     * @param firstPreempting the options from this one on preempt a thread
+     */
     int choose(int options, int firstPreempting) {
         int decision = nextDecision++;
-        for (int option = 1; branchesOut && decision > current.decision() && option < options; option++) {
+        for (int option = 1; queuesAlternatives && decision > current.decision() && option < options; option++) {
             int preemptions = current.preemptions() + (option < firstPreempting ? 0 : 1);
-            open.add(new Branch(current, decision, option, preemptions, ++branches));
+            pending.add(new Branch(current, decision, option, preemptions, ++branchCount));
         }
-        return repeated.getOrDefault(decision, 0);
+        return replayedOptions.getOrDefault(decision, 0);
     }
 
     /**
@@ -67,13 +85,13 @@ final class Decisions {
 
     /** Lets the current run take the first option from now on, and makes no runs for the others. */
     void stopBranching() {
-        branchesOut = false;
+        queuesAlternatives = false;
     }
 
     /** Says which runs have not been made; null if there are none. */
     @Nullable
     String leftOut() {
-        Branch next = open.peek();
+        Branch next = pending.peek();
         if (next == null) {
             return null;
         }

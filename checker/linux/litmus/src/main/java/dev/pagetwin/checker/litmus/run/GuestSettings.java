@@ -28,11 +28,19 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The settings that calls change, and that the model's state lacks. A run goes on until such a setting would matter.
+ * Tracks the kernel settings that the calls of a litmus test can change, and that the model's state does not have: the
+ * enabled folio sizes, the swap device, and madvise flags such as {@code MADV_HUGEPAGE}. "Guest" is the VM in which the
+ * same test runs on a real kernel.
+ *
+ * <p>The run goes on as long as such a setting makes no difference. Once it would, {@link #check} ends the case with
+ * SKIP.
  */
 final class GuestSettings {
-    /** The slots of the guest's swap file, and of its other devices that do not fill up on purpose. */
-    private static final int FILE_SLOTS = 255, DEVICE_SLOTS = 4095;
+    /** The slots of the guest's swap file. */
+    private static final int FILE_SLOTS = 255;
+
+    /** The slots of the guest's ordinary swap devices. */
+    private static final int DEVICE_SLOTS = 4095;
 
     private final Call setup;
     private CallPlans plans;
@@ -47,6 +55,7 @@ final class GuestSettings {
      */
     private final Set<Integer> adviceEnds = new HashSet<>();
 
+    /** Whether an mremap has come after such advice, so that {@link #adviceEnds} may be out of date. */
     private boolean hasMovedAdvice;
 
     GuestSettings(Program program) {
@@ -70,6 +79,7 @@ final class GuestSettings {
         return 2 * inUse > (setup.is(Arg.SWAP, "file") ? FILE_SLOTS : DEVICE_SLOTS);
     }
 
+    /** Takes note of a call that has returned. */
     void update(Call call) {
         switch (call.type()) {
             case THP -> {
@@ -87,7 +97,7 @@ final class GuestSettings {
         }
     }
 
-    /** Ends the case if Linux would not take this operation. */
+    /** Throws if one of the settings could make Linux do something else than this operation. */
     void check(Op op, Machine m) throws ModelLacks {
         if (largeShmem && op instanceof Shmem.Add) {
             throw new ModelLacks("large shmem folios");
@@ -96,16 +106,12 @@ final class GuestSettings {
             throw new ModelLacks("a change of the swap device; write swapoff swap=" + setup.word(Arg.SWAP));
         }
         boolean fillsHole = op instanceof Fault || op instanceof ZeroPage.Fault || op instanceof Large.Fault;
-        if (fillsHole
-                && wantsHugePages
-                && m.bounds().vas() >= 1 << Bounds.MAX_ORDER
-                && !plans.sizes().pmd()) {
+        boolean hasRoomForThp = m.bounds().vas() >= 1 << Bounds.MAX_ORDER;
+        if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().pmd()) {
             throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
         }
-        if (op instanceof Large.Fault
-                || op instanceof Pmd.Fault
-                || op instanceof LargeSwapIn.Read
-                || op instanceof Collapse) {
+        boolean allocatesLargeFolio = op instanceof Large.Fault || op instanceof Pmd.Fault || op instanceof LargeSwapIn.Read || op instanceof Collapse;
+        if (allocatesLargeFolio) {
             if (noHugePages) {
                 throw new ModelLacks("faults and collapses after madvise.nohugepage");
             }
@@ -118,6 +124,7 @@ final class GuestSettings {
         }
     }
 
+    /** Whether the large folio that an operation allocates would lie across one of the {@link #adviceEnds}. */
     private boolean spansAdviceEnd(Op op, Machine m) {
         int pages = 1 << m.bounds().order();
         Va va;

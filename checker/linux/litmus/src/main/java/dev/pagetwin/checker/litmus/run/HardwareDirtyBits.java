@@ -17,13 +17,17 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Knows which PTEs only hardware has made dirty, so that they lack the software bit. The implementation tells the two
- * apart only in contpte's page tables.
+ * Tracks the PTEs that only the hardware has made dirty, for the fact {@code sw-dirty} of a litmus test.
+ *
+ * <p>On arm64, a store through a clean, writable PTE clears its read-only bit, and leaves the software dirty bit unset.
+ * The implementation models that difference only if it has contpte. Otherwise, and for PMD mappings, this class makes
+ * up for it by watching each step.
  */
 final class HardwareDirtyBits {
     /** A writable PTE, or a PMD mapping by its first address and page. */
     private record Mapping(MmId mm, Va va, Pfn page, boolean isPmd, boolean tagged) {}
 
+    /** The mappings that are dirty without the software bit. */
     private final Set<Mapping> mappings = new HashSet<>();
 
     void afterStep(Op op, Machine before, Machine after) {
@@ -34,7 +38,7 @@ final class HardwareDirtyBits {
         }
         // The kernel moves the state into the software bit whenever it changes a PTE, but mremap keeps the bits.
         List<Mapping> changed =
-                mappings.stream().filter(mapping -> !exists(after, mapping)).toList();
+                mappings.stream().filter(mapping -> !isDirtyIn(after, mapping)).toList();
         for (Mapping mapping : changed) {
             mappings.remove(mapping);
             if (op instanceof Mremap.MovePte || op instanceof Batch.Move) {
@@ -43,31 +47,33 @@ final class HardwareDirtyBits {
         }
     }
 
+    /** Follows a mapping that mremap has just moved to its new address. */
     private void addIfMoved(Mapping old, Machine before, Machine after) {
         for (Va va : after.mm(old.mm()).ptes().keys()) {
             Mapping moved = new Mapping(old.mm(), va, old.page(), old.isPmd(), old.tagged());
-            if (exists(after, moved) && !exists(before, moved)) {
+            if (isDirtyIn(after, moved) && !isDirtyIn(before, moved)) {
                 mappings.add(moved);
             }
         }
     }
 
     private void afterWrite(Machine before, MmId mm, Va va) {
-        Mapping mapping = writable(before, mm, va);
+        Mapping mapping = writableMapping(before, mm, va);
         boolean isTracked = before.bounds().cont() <= 1 || before.mm(mm).pmdMapped(va);
         if (mapping != null && isTracked && !before.mm(mm).presentAt(va).dirty()) {
             mappings.add(mapping);
         }
     }
 
-    private static boolean exists(Machine m, Mapping mapping) {
+    /** Whether a state has this very mapping, and it is dirty there. */
+    private static boolean isDirtyIn(Machine m, Mapping mapping) {
         MmId mm = mapping.mm();
         return m.alive(mm)
-                && Objects.equals(mapping, writable(m, mm, mapping.va()))
+                && Objects.equals(mapping, writableMapping(m, mm, mapping.va()))
                 && m.mm(mm).presentAt(mapping.va()).dirty();
     }
 
-    private static @Nullable Mapping writable(Machine m, MmId mm, Va va) {
+    private static @Nullable Mapping writableMapping(Machine m, MmId mm, Va va) {
         Pte.Present pte = m.mm(mm).present(va);
         if (pte == null || !pte.prot().writable()) {
             return null;
@@ -79,7 +85,7 @@ final class HardwareDirtyBits {
     }
 
     boolean lacksSoftwareBit(Machine m, MmId mm, Va va) {
-        Mapping mapping = writable(m, mm, va);
+        Mapping mapping = writableMapping(m, mm, va);
         return mapping != null && mappings.contains(mapping);
     }
 }

@@ -15,15 +15,17 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A known way in which the model differs from Linux. {@code limits.txt} has them, for {@code run} and for
- * {@code conform}.
+ * A known difference between the model and Linux, as a section of the resource {@code limits.txt}. Litmus tests use it
+ * to report the facts that it affects as unknown. The command {@code conform}, which checks a real kernel against the
+ * model, uses it to explain mismatches.
  *
  * @param difference what Linux does, in one sentence
  * @param reason why the model does not
- * @param name what a plan meets; null if a litmus test that would meet the limit is skipped
+ * @param name the name by which a plan records that it has met the limit; null if a test that would meet it is skipped
  * @param facts the facts that are unknown from then on
  * @param onlyInSwap whether those are unknown only for pages that have a swap slot and no present PTE
- * @param titles each a release or {@code all}, and the title of a mismatch that {@code conform} sees there
+ * @param titles the mismatches that the limit explains. Each is a release or {@code all}, a space, and the mismatch's
+ *     title
  */
 public record ModelLimit(
         String difference,
@@ -41,6 +43,7 @@ public record ModelLimit(
         List<String> names = section.values("name");
         Set<String> facts =
                 new HashSet<>(List.of(String.join(" ", section.values("facts")).split(" ")));
+        // The word "observe" stands for all facts of a page.
         if (facts.remove("observe")) {
             facts.addAll(Answer.names(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each")));
             facts.remove(Answer.RESULT);

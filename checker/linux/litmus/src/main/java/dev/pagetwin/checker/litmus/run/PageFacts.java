@@ -20,17 +20,20 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The facts of {@code observe} for the pages of one process. The bits of a PTE are the design's own. A fact that the
- * model cannot tell is left out: {@code young}, since fork and swapoff do not age its PTEs, and the LRU list of a
- * locked page.
+ * Computes what the call {@code observe} reports about a page on the model. On a real kernel the same facts come from
+ * the PTE, from pagemap and from {@code /proc/kpageflags}.
+ *
+ * <p>The bits of a PTE are read from the design's own page tables, and all else from the specification's state. A fact
+ * that the model cannot tell is left out, and so is unknown. That applies to {@code young}, since the model's fork and
+ * swapoff do not age PTEs, and to the LRU flags once a VMA is locked.
  */
 final class PageFacts {
-    /** The implementation encodes a present PTE as arm64 does. */
+    /** The bit number of each fact in a present PTE, which the implementation encodes as arm64 does. */
     private static final Map<String, Integer> PTE_BITS =
             Map.of("valid", 0, "user", 6, "read-only", 7, "write", 51, "cont", 52, "sw-dirty", 55, "special", 56);
 
     /** The model lacks every call and setting that would make one of these facts true. */
-    private static final List<String> NEVER = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
+    private static final List<String> ALWAYS_FALSE = List.of("guard", "uffd-wp", "soft-dirty", "huge", "hwpoison");
 
     private static final List<String> FRAME_FLAGS = List.of(
             "locked",
@@ -49,7 +52,9 @@ final class PageFacts {
     private final Machine m;
     private final MmId mm;
     private final HardwareDirtyBits dirtyBits;
-    private final Map<String, Long> words;
+
+    /** The implementation's raw values. A PTE's key is its process and its address, separated by a space. */
+    private final Map<String, Long> encodedPtes;
     private final boolean hasMlocked;
     private final Choosing choosing;
 
@@ -58,13 +63,14 @@ final class PageFacts {
         this.dirtyBits = dirtyBits;
         this.m = run.machine();
         this.mm = mm;
-        this.words = run.twin().implementation().words(m);
+        this.encodedPtes = run.twin().implementation().words(m);
         this.hasMlocked = m.mms().any(space -> space.vmas().any(Vma::locked));
     }
 
+    /** The facts of one page, by name. */
     Map<String, String> of(Va va) {
         Map<String, String> facts = new HashMap<>();
-        NEVER.forEach(name -> facts.put(name, Answer.NO));
+        ALWAYS_FALSE.forEach(name -> facts.put(name, Answer.NO));
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = m.offset(mm, va);
         Pfn page = m.mm(mm).page(va);
@@ -96,9 +102,9 @@ final class PageFacts {
 
     private void addPte(Map<String, String> facts, Va va, @Nullable Pte pte) {
         boolean present = pte instanceof Pte.Mapped;
-        long word = present ? words.getOrDefault(mm + " " + va, 0L) : 0;
-        PTE_BITS.forEach((name, bit) -> facts.put(name, flag((word >> bit & 1) != 0)));
-        facts.put("non-present", flag(pte != null && (word & 1) == 0));
+        long encoded = present ? encodedPtes.getOrDefault(mm + " " + va, 0L) : 0;
+        PTE_BITS.forEach((name, bit) -> facts.put(name, flag((encoded >> bit & 1) != 0)));
+        facts.put("non-present", flag(pte != null && (encoded & 1) == 0));
         facts.put("block", flag(present && m.mm(mm).pmdMapped(va)));
         facts.put("present", flag(present));
         facts.put("swapped", flag(pte != null && !present));
@@ -112,13 +118,14 @@ final class PageFacts {
         }
     }
 
-    /** pagemap of Linux 7.3 gives each page of a PMD mapping the bit of the first. */
+    /** The exclusive bit of pagemap. Linux 7.3 gives every page of a PMD mapping the bit of the first page. */
     private boolean seemsExclusive(Va va, Pfn page) {
-        boolean own = m.mappings(page) == 1;
-        boolean ofHead = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : own;
-        return own != ofHead && choosing.isRecent() ? ofHead : own;
+        boolean ofPage = m.mappings(page) == 1;
+        boolean ofHead = m.mm(mm).pmdMapped(va) ? m.mappings(m.head(page)) == 1 : ofPage;
+        return ofPage != ofHead && choosing.isRecent() ? ofHead : ofPage;
     }
 
+    /** The facts of an address that has no page frame of its own: it is empty, in swap, or maps the zero page. */
     private static void addNoFrame(Map<String, String> facts, boolean zeroPage) {
         FRAME_FLAGS.forEach(name -> facts.put(name, Answer.NO));
         facts.put("resident", flag(zeroPage));

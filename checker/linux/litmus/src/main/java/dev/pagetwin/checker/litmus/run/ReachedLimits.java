@@ -9,11 +9,16 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 
-/** The limits that one run has met, and the facts that they have made unknown. */
+/**
+ * The limits that one run has met. A limit is a known difference between the model and Linux ({@link ModelLimit}). From
+ * then on, {@link #valueOf} reports the facts that it affects as unknown.
+ */
 final class ReachedLimits {
     private static final Set<String> CONTENT = Set.of("data", "tag");
 
     private final Set<PlanLimit> met = EnumSet.noneOf(PlanLimit.class);
+
+    /** The limits that had made folio sizes unknown when an {@code MADV_FREE} came. */
     private final Set<PlanLimit> metBeforeMadvFree = EnumSet.noneOf(PlanLimit.class);
     private final Map<ModelLimit, Set<String>> hidden = new LinkedHashMap<>();
 

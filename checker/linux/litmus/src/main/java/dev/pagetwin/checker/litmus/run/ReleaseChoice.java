@@ -17,8 +17,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The default policy of Linux 6.12 or 7.3. A run decides for one of them when they first differ, so most cases need one
- * run.
+ * The {@link Choosing} of one run of a litmus test: it answers a plan's questions with the default policy of Linux 6.12
+ * or 7.3.
+ *
+ * <p>The release is chosen lazily, at the first point where the two differ. That choice goes through {@link Decisions},
+ * which schedules another run for the other release. Most cases never come to such a point, and need only one run. This
+ * class also remembers the bits of history that plans ask for, and that the machine does not keep.
  */
 final class ReleaseChoice implements Choosing {
     static final List<LinuxRelease> RELEASES = List.of(LinuxRelease.LINUX_6_12, LinuxRelease.LINUX_7_3);
@@ -59,8 +63,10 @@ final class ReleaseChoice implements Choosing {
     }
 
     /**
-     * @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Equal states may then be
-     *     decided differently
+     * Forgets the hidden choices of a call that has returned.
+     *
+     * @param knowsVmas false if Linux may keep VMAs apart that the model takes for one. Hidden choices with equal keys
+     *     may then be decided differently
      */
     void afterCall(boolean knowsVmas) {
         this.knowsVmas = knowsVmas;
@@ -81,6 +87,7 @@ final class ReleaseChoice implements Choosing {
         return !setup.is(Arg.SWAP, "file");
     }
 
+    /** Updates the history from the state after a step. */
     void afterStep(Machine m) {
         hasAllocatedPages |= !m.folios().isEmpty();
         mappedByThree.removeIf(m::free);
@@ -117,6 +124,7 @@ final class ReleaseChoice implements Choosing {
         return chosen;
     }
 
+    /** If both releases have the operation, no release needs to be chosen. */
     @Override
     public boolean takes(Op op) {
         for (LinuxRelease release : RELEASES) {

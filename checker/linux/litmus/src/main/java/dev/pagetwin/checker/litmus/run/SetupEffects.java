@@ -8,7 +8,10 @@ import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the settings of a case that no run has used. */
+/**
+ * Watches the runs of a case for settings that have had no effect, such as a swap device that no page was written to.
+ * The user is told about those, since the test has then not asked what it was meant to ask.
+ */
 final class SetupEffects {
     private final Program program;
     private final boolean namesSwap;
@@ -37,7 +40,11 @@ final class SetupEffects {
         return injectedRuns;
     }
 
-    /** @param injected the index of the call with {@code fail-nth=*}, or a negative number */
+    /**
+     * A sentence for each setting that had no effect.
+     *
+     * @param injected the index of the call with {@code fail-nth=*}, or a negative number
+     */
     List<String> notes(int injected) {
         Call setup = program.setup();
         List<String> notes = new ArrayList<>();

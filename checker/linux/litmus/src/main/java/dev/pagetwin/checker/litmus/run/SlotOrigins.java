@@ -15,8 +15,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The order of the folio for which each swap slot was allocated, which the machine does not remember. Only the slots of
- * one folio are sure to be consecutive in Linux.
+ * Remembers the order of the folio for which each swap slot was allocated, which the machine does not.
+ *
+ * <p>In Linux, only the slots of one folio are sure to be consecutive. Whether two neighbouring folios can be swapped
+ * in as a single larger one is therefore a matter of chance, and the model cannot predict it.
  */
 final class SlotOrigins {
     private final Map<SlotId, Integer> orders = new HashMap<>();
@@ -46,6 +48,7 @@ final class SlotOrigins {
         return false;
     }
 
+    /** Whether an aligned range is wholly in swap, uncached, and was swapped out as large folios of a smaller order. */
     private boolean hasOnlySmallerLargeFolios(Machine m, MmId mm, Va start, int order) {
         if (!m.bounds().inRange(start, 1 << order)) {
             return false;

@@ -15,14 +15,20 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where Linux may keep two anonymous VMAs apart that the model takes for one, since their attributes are equal. They
- * merge only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive ({@code can_vma_merge_after}).
- * A VMA that has had no fault merges more often than this class assumes.
+ * Finds the places where Linux may have two adjacent anonymous VMAs, while the model sees one because their attributes
+ * are equal. Such a place is a <em>hidden boundary</em>.
+ *
+ * <p>Linux merges two VMAs only if they share an {@code anon_vma} and their {@code vm_pgoff} is consecutive
+ * ({@code can_vma_merge_after}). The model has neither, so this class tracks both for each page as its {@link Origin},
+ * through mmap, mremap and fork. It errs towards a boundary: Linux also merges a VMA that has had no fault yet.
  */
 final class VmaOrigins {
     private record Address(MmId mm, int va) {}
 
     /**
+     * Two neighbouring pages with equal attributes are in one VMA if their origins are equal.
+     *
+     * @param anonVma a number that identifies the {@code anon_vma}
      * @param shift how many pages mremap has moved the page
      * @param isInherited whether fork has made the {@code anon_vma}, which a new VMA then cannot share
      */
@@ -44,8 +50,8 @@ final class VmaOrigins {
         }
     }
 
-    /** Whether a large folio is mapped across such a boundary. */
-    boolean divideAFolio(Machine m) {
+    /** Whether a large folio is mapped across a hidden boundary. */
+    boolean hasBoundaryInFolio(Machine m) {
         for (MmId mm : m.mms().keys()) {
             for (Va va : m.mm(mm).ptes().keys()) {
                 Pfn page = m.mm(mm).page(va);
@@ -61,8 +67,8 @@ final class VmaOrigins {
         return false;
     }
 
-    /** Whether there is any such boundary. */
-    boolean divideAVma(Machine m) {
+    /** Whether any process has a hidden boundary. */
+    boolean hasHiddenBoundary(Machine m) {
         for (MmId mm : m.mms().keys()) {
             if (m.mm(mm).vmas().keys().stream().anyMatch(va -> isBoundary(m, mm, va.index()))) {
                 return true;
@@ -71,7 +77,7 @@ final class VmaOrigins {
         return false;
     }
 
-    /** Whether a VMA may begin at the page only in Linux. */
+    /** Whether there is a hidden boundary between this page and the one before it. */
     private boolean isBoundary(Machine m, MmId mm, int va) {
         Vma vma = anonymous(m, mm, va);
         return vma != null
@@ -81,9 +87,9 @@ final class VmaOrigins {
 
     private void map(Mmap mmap, Machine before) {
         int first = mmap.va().index();
-        Origin origin = sharedWith(mmap, before, first - 1);
+        Origin origin = originSharedWith(mmap, before, first - 1);
         if (origin == null) {
-            origin = sharedWith(mmap, before, first + mmap.len());
+            origin = originSharedWith(mmap, before, first + mmap.len());
         }
         if (origin == null) {
             origin = new Origin(++anonVmas, 0, /* isInherited= */ false);
@@ -97,7 +103,7 @@ final class VmaOrigins {
      * The origin of a neighbour, if the new VMA gets it too. Only their protections may differ
      * ({@code find_mergeable_anon_vma}).
      */
-    private @Nullable Origin sharedWith(Mmap mmap, Machine m, int neighbour) {
+    private @Nullable Origin originSharedWith(Mmap mmap, Machine m, int neighbour) {
         Vma vma = anonymous(m, mmap.mm(), neighbour);
         Origin origin = origin(mmap.mm(), neighbour);
         boolean isCompatible = vma != null && vma.equals(new Vma(vma.prot(), mmap.mte()));
@@ -142,6 +148,7 @@ final class VmaOrigins {
         return origins.get(new Address(mm, va));
     }
 
+    /** The attributes of an anonymous page; null for a shared page, a hole, or an address out of range. */
     private static @Nullable Vma anonymous(Machine m, MmId mm, int va) {
         Vma vma = va < 0 || va >= m.bounds().vas() ? null : m.mm(mm).vmas().get(Va.of(va));
         return vma == null || vma.shared() ? null : vma;

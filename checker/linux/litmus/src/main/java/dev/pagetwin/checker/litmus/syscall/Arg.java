@@ -4,7 +4,21 @@ import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.List;
 import java.util.Locale;
 
-/** An argument of a call: a small integer, or one of some words. The least value is the default. */
+/**
+ * Every argument that a {@link Call} of a test program can have, such as {@code len=4} or {@code prot=ro}.
+ * {@link CallType} says which call takes which.
+ *
+ * <p>A value is a small integer. Each constant begins with its help text, which is followed by one of:
+ *
+ * <ul>
+ *   <li>nothing, for a flag with the values {@code no} and {@code yes};
+ *   <li>the names of the values 0, 1, 2 and so on, separated by spaces;
+ *   <li>the least and the greatest value, for a number.
+ * </ul>
+ *
+ * <p>The least value is the default. The arguments from {@code PAGES} to {@code POOL} are mainly those of the
+ * {@code setup} line, which holds the settings of a whole program.
+ */
 public enum Arg {
     MM("the calling process", "A B C"),
     CHILD("the new process", "A B C"),

@@ -14,10 +14,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Call {
     private static final int[] DEFAULTS =
             Stream.of(Arg.values()).mapToInt(Arg::min).toArray();
+
+    /** The arguments that the text of a call shows even if they have their default. */
     private static final Set<Arg> ALWAYS_SHOWN =
             EnumSet.of(Arg.MM, Arg.CHILD, Arg.VA, Arg.TO, Arg.DATA, Arg.TAG, Arg.MODE, Arg.SWAP);
 
     private final CallType type;
+
+    /** The value of every {@link Arg}, indexed by its ordinal. */
     private final int[] values;
 
     private Call(CallType type, int[] values) {
@@ -107,6 +111,7 @@ public final class Call {
         return has(Arg.VA_TAG) || has(Arg.TO_TAG);
     }
 
+    /** The rule of the call's type, unless the call is expected to fail with an error. */
     Rule rule() {
         return has(Arg.ERROR) ? Errors.RULE : type.rule();
     }
@@ -123,7 +128,10 @@ public final class Call {
         return get(Arg.LEN);
     }
 
-    /** The data or tag that the call writes to a granule of its i-th page. */
+    /**
+     * The data or tag that the call writes to a granule of its i-th page. With {@code vary=}, the value counts up from
+     * page to page, or also from granule to granule.
+     */
     public int written(int i, int granule) {
         boolean tags = type.takes(Arg.TAG);
         int first = get(tags ? Arg.TAG : Arg.DATA) + (has(Arg.VARY) ? i : 0);

@@ -7,8 +7,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Every call that a program can make: its syntax, its rule, and how it behaves in races.
- * {@code pagetwin linux list calls} says what each means.
+ * Every type of call that a test program can make. {@code pagetwin linux list calls} says what each means.
+ *
+ * <p>Each constant has the call's name and the names of its arguments ({@link Arg}), the {@link Rule} that specifies
+ * its behaviour, and {@link CallFlag}s that say what it reports and how it behaves in races. A call with
+ * {@link Rule#INVISIBLE} may return anything, and must leave all data, tags and VMAs unchanged.
  */
 public enum CallType {
     /** The settings with which a program starts; not a step. */
@@ -195,9 +198,10 @@ public enum CallType {
         return invisible() || rule.judge() == Rule.ANY_RESULT || has(CallFlag.FILLS);
     }
 
-    /** Whether the call is a memory access, whose result tells when it took effect. */
+    /** Whether the call is a memory access. It changes no VMA, and what it observes tells when it took effect. */
     public boolean access() {
-        return rule.effect() == Rule.NO_EFFECT && (this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE));
+        boolean touchesMemory = this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE);
+        return touchesMemory && rule.effect() == Rule.NO_EFFECT;
     }
 
     /** Whether the call is an access that reports this field of a granule. */
@@ -225,9 +229,7 @@ public enum CallType {
         return takes(Arg.VA) && !ofAnotherTask && this != OBSERVE;
     }
 
-    /**
-     * Whether the call stands for several system calls by its definition, so that an error may come from any of them.
-     */
+    /** Whether the call is carried out as several system calls, so that an error may come from any of them. */
     public boolean isSeveralSystemCalls() {
         return switch (this) {
             case MUNMAP_ALL,

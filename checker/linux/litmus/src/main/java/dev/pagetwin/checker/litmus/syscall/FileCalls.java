@@ -10,7 +10,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Calls on the program's file. Dropping a page resets data and tags; writing or zeroing bytes leaves the tags alone.
+ * The {@link Rule}s of the calls on the one file that a test program has: read, write, hole punching and truncation.
+ * Dropping a page resets its data and its tags. Writing or zeroing bytes leaves the tags alone.
  */
 final class FileCalls {
     /**
@@ -18,18 +19,18 @@ final class FileCalls {
      * {@code ext4_punch_hole}).
      */
     static final Rule PUNCH =
-            Rule.changing(Rule.ALWAYS, (memory, call) -> cut(memory, call, call.len(), page -> punched(memory, page)));
+            Rule.changing(Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
 
     /**
      * Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}).
      */
     static final Rule TRUNCATE = Rule.changing(
             (memory, call) -> !memory.setup().has(Arg.SEALED) && !(memory.hugetlb() && call.has(Arg.GRANULE)),
-            (memory, call) -> cut(
+            (memory, call) -> discardFrom(
                     memory,
                     call,
                     memory.pages() - call.get(Arg.OFF),
-                    page -> memory.hugetlb() ? punched(memory, page) : page.zapped()));
+                    page -> memory.hugetlb() ? afterPunch(memory, page) : page.zapped()));
 
     /** {@code MADV_REMOVE}: punches out the pages that a range maps. */
     static final Rule REMOVE = Rule.changing(
@@ -62,47 +63,57 @@ final class FileCalls {
         return !call.has(Arg.IO) || memory.setup().has(Arg.FILE) && Rule.noInjection(memory, call);
     }
 
-    private static Memory cut(Memory memory, Call call, int len, UnaryOperator<Page> mapper) {
+    /**
+     * Discards {@code len} pages from the call's offset on. If the call starts at a granule within the first page, the
+     * rest of that page is zeroed instead.
+     *
+     * @param changeMapping what happens to each page of a process that maps a dropped page
+     */
+    private static Memory discardFrom(Memory memory, Call call, int len, UnaryOperator<Page> changeMapping) {
         int offset = call.get(Arg.OFF);
         int granule = call.get(Arg.GRANULE);
         if (granule == 0) {
-            return drop(memory, offset, len, mapper);
+            return dropPages(memory, offset, len, changeMapping);
         }
-        return drop(memory, offset + 1, len - 1, mapper)
+        return dropPages(memory, offset + 1, len - 1, changeMapping)
                 .writeFile(
                         offset,
                         1,
                         content -> content.with(Field.DATA, granule, Content.GRANULES - granule, unused -> 0));
     }
 
-    private static Memory drop(Memory memory, int offset, int len, UnaryOperator<Page> mapper) {
-        return memory.writeFile(offset, len, content -> Content.ZERO).updateMappers(offset, len, mapper);
+    private static Memory dropPages(Memory memory, int offset, int len, UnaryOperator<Page> changeMapping) {
+        return memory.writeFile(offset, len, content -> Content.ZERO).updateMappers(offset, len, changeMapping);
     }
 
     /**
-     * A private copy survives a hole in shmem, unless it is the zero page; hugetlbfs drops it if it gets the VMA's lock
-     * ({@code hugetlb_vmdelete_list}).
+     * A mapped page after a hole was punched under it. In shmem a private copy survives, and a page that may be no real
+     * copy may be zapped. hugetlbfs may drop any copy, if it gets the VMA's lock ({@code hugetlb_vmdelete_list}).
      */
-    private static Page punched(Memory memory, Page page) {
+    private static Page afterPunch(Memory memory, Page page) {
         boolean copied = !Sets.any(page.values(), value -> value.anon() == null || Content.ZERO.equals(value.anon()));
-        return (copied && !memory.hugetlb() ? page : page.or(page.zapped().values())).with(Flag.PINNED, false);
+        boolean survives = copied && !memory.hugetlb();
+        Page after = survives ? page : page.or(page.zapped().values());
+        return after.with(Flag.PINNED, false);
     }
 
+    /** Drops the file's pages behind the range, one run of consecutive offsets at a time. */
     private static Memory remove(Memory before, Call call) {
         Memory memory = before;
-        int run;
-        for (int va = call.va(); va < call.range().end(); va += run) {
+        int runLength;
+        for (int va = call.va(); va < call.range().end(); va += runLength) {
             int offset = before.vma(call.mm(), va).offset();
-            run = 1;
-            while (va + run < call.range().end()
-                    && before.vma(call.mm(), va + run).offset() == offset + run) {
-                run++;
+            runLength = 1;
+            while (va + runLength < call.range().end()
+                    && before.vma(call.mm(), va + runLength).offset() == offset + runLength) {
+                runLength++;
             }
-            memory = drop(memory, offset, run, page -> punched(before, page));
+            memory = dropPages(memory, offset, runLength, page -> afterPunch(before, page));
         }
         return memory;
     }
 
+    /** Checks the data that was read, and keeps only the possible contents that agree with it. */
     private static Memory read(Memory memory, Call call, Observation seen) throws Violation {
         if (!succeeded(call, seen)) {
             return memory;

@@ -7,7 +7,10 @@ import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.stream.Stream;
 
-/** Images of memory: a process's core file, and the machine's hibernation image. Both hold the tags beside the data. */
+/**
+ * The {@link Rule}s of the calls that write an image of memory: a process's core file, and the machine's hibernation
+ * image. Both images hold the tags beside the data.
+ */
 final class Images {
 
     /**
@@ -26,7 +29,7 @@ final class Images {
 
     private Images() {}
 
-    /** A dump waits for no userfault, and leaves out {@code MAP_DROPPABLE}. */
+    /** Whether a VMA is in the core file. A dump does not wait for userfaults, and leaves out {@code MAP_DROPPABLE}. */
     private static boolean dumped(Vma vma) {
         return vma.permits(Flag.READ) && !vma.registered() && !vma.has(Flag.DROPPABLE);
     }
@@ -37,7 +40,8 @@ final class Images {
         for (int i = 0; i < call.len(); i++) {
             if (Faults.succeeded(memory, call, i, Flag.READ, seen)) {
                 Content content = seen.pages().get(i).content();
-                // A page that cannot be faulted in is a hole in the file (get_dump_page). Of hugetlb, that is a part.
+                // A page that cannot be faulted in becomes a hole in the file (get_dump_page). So where a fault may
+                // fail, zeros are not judged. Nor is any hugetlb page then, of which only a part may be a hole.
                 Field[] judged = Stream.of(Field.values())
                         .filter(field -> !seen.mayFail() || !before.hugetlb() && !isHole(content, field))
                         .toArray(Field[]::new);

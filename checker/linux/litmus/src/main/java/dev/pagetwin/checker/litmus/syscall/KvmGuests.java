@@ -1,27 +1,28 @@
 package dev.pagetwin.checker.litmus.syscall;
 
 /**
- * Accesses by a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the process's range. They are the process's
- * own, except that every page has tags, also without {@code PROT_MTE} ({@code user_mem_abort}).
+ * The {@link Rule}s of the accesses by a KVM guest with {@code KVM_CAP_ARM_MTE}, whose memory is the test range of the
+ * calling process. They behave like the process's own accesses, except that every page has tags, even without
+ * {@code PROT_MTE} ({@code user_mem_abort}).
  */
 final class KvmGuests {
     /** {@code ldg} in the guest, or {@code KVM_ARM_MTE_COPY_TAGS} from it. */
-    static final Rule LDG = Reads.LDG.limitedTo(KvmGuests::limit);
+    static final Rule LDG = Reads.LDG.limitedTo(KvmGuests::setupAllowsGuest);
 
     /** A store or {@code stg} in the guest. */
-    static final Rule WRITE = Writes.STORE.limitedTo(KvmGuests::limit);
+    static final Rule WRITE = Writes.STORE.limitedTo(KvmGuests::setupAllowsGuest);
 
     /**
      * {@code KVM_ARM_MTE_COPY_TAGS} to the guest. The dirty log would miss that, so it is refused while there is one.
      */
-    static final Rule POKE = Rule.observing(Rule.ALWAYS, KvmGuests::poke).limitedTo(KvmGuests::limit);
+    static final Rule POKE = Rule.observing(Rule.ALWAYS, KvmGuests::poke).limitedTo(KvmGuests::setupAllowsGuest);
 
     /** {@code KVM_ARM_MTE_COPY_TAGS} for all tags of a range, in one request. */
-    static final Rule COPY = TagRanges.COPY.limitedTo(KvmGuests::limit);
+    static final Rule COPY = TagRanges.COPY.limitedTo(KvmGuests::setupAllowsGuest);
 
     /** The errors of {@code KVM_ARM_MTE_COPY_TAGS} and {@code KVM_CAP_ARM_MTE} ({@code virt/kvm/api.rst}). */
     static final Rule REFUSAL = Rule.observing(Rule.ALWAYS, KvmGuests::refusal)
-            .limitedTo(KvmGuests::limit)
+            .limitedTo(KvmGuests::setupAllowsGuest)
             .limitedTo(Rule::notHugetlb)
             .limitedTo(Rule::noShortage);
 
@@ -44,8 +45,10 @@ final class KvmGuests {
         return call.has(Arg.LOG) ? memory : WRITE.judge().apply(memory, call, seen);
     }
 
-    /** A guest gets the usual range. KVM refuses a slot on a file that cannot have tags. */
-    private static boolean limit(Memory memory, Call call) {
+    /**
+     * A guest cannot use a range at address 0. KVM also refuses a memory slot on a disk file, which cannot have tags.
+     */
+    private static boolean setupAllowsGuest(Memory memory, Call call) {
         return !memory.setup().has(Arg.LOW) && !memory.setup().has(Arg.FILE);
     }
 }

@@ -8,11 +8,19 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What the executor can run. None of this is a rule of Linux. The limits of single calls are in {@link Rule#limit}. */
+/**
+ * The restrictions of the executor, the program that makes a test's calls on a real kernel: which settings go together,
+ * and which calls may race or be killed. None of this is a rule of Linux. The restrictions of single calls are in
+ * {@link Rule#limit}.
+ *
+ * <p>A call is <em>defined</em> if the specification says what it does in the current state. An <em>unchecked</em>
+ * program may also make most undefined calls.
+ */
 public final class Limits {
-    /** With 64K pages, more would reach the executor's own code. */
+    /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
     private static final int MAX_LOW_PAGES = 32;
 
+    /** The least value of {@code origin=}, which is the base-2 logarithm of a file offset. */
     private static final int MIN_ORIGIN = 31;
 
     /** Calls that are made only where they are defined, and are never raced or killed. */
@@ -87,7 +95,7 @@ public final class Limits {
         if (!setup.has(Arg.UNCHECKED)) {
             for (Arg arg : List.of(Arg.HANDLER, Arg.POOL)) {
                 if (setup.has(arg)) {
-                    return written(setup, arg) + " needs unchecked=yes";
+                    return settingText(setup, arg) + " needs unchecked=yes";
                 }
             }
             if (setup.is(Arg.FILE, "text")) {
@@ -95,7 +103,7 @@ public final class Limits {
             }
         }
         if (setup.has(Arg.ORIGIN) && setup.get(Arg.ORIGIN) < MIN_ORIGIN) {
-            return written(setup, Arg.ORIGIN) + " is too small; write " + MIN_ORIGIN + " or more";
+            return settingText(setup, Arg.ORIGIN) + " is too small; write " + MIN_ORIGIN + " or more";
         }
         if (setup.has(Arg.LOW) && setup.get(Arg.PAGES) > MAX_LOW_PAGES) {
             return "low=yes has room for " + MAX_LOW_PAGES + " pages, and the test has " + setup.get(Arg.PAGES);
@@ -104,16 +112,19 @@ public final class Limits {
         return needsMemfd != null ? needsMemfd : firstClash(setup, Arg.LOW, List.of(Arg.BELOW, Arg.HUGETLB));
     }
 
+    /**
+     * The message for the first of the {@code excluded} settings that is used together with {@code setting}, or null.
+     */
     private static @Nullable String firstClash(Call setup, Arg setting, List<Arg> excluded) {
         for (Arg other : excluded) {
             if (setup.has(setting) && setup.has(other)) {
-                return written(setup, setting) + " does not go with " + written(setup, other) + "; remove one of them";
+                return settingText(setup, setting) + " does not go with " + settingText(setup, other) + "; remove one of them";
             }
         }
         return null;
     }
 
-    private static String written(Call setup, Arg arg) {
+    private static String settingText(Call setup, Arg arg) {
         return arg.text() + "=" + setup.word(arg);
     }
 
@@ -130,8 +141,10 @@ public final class Limits {
         if (call.has(Arg.TO_TAG) && !call.type().takes(Arg.TO)) {
             return false;
         }
+        if (call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE))) {
+            return false;
+        }
         return memory.alive(call.mm())
-                && !(call.has(Arg.WIDE) && (memory.setup().has(Arg.LOW) || call.has(Arg.POPULATE)))
                 && call.pagesNeeded() <= memory.pages()
                 && call.get(Arg.SHRINK) < call.len()
                 && call.get(Arg.GRANULE) + call.get(Arg.GRANULES) <= Content.GRANULES;
@@ -148,24 +161,29 @@ public final class Limits {
     /** Whether the executor can run the setup, and the race or SIGKILL of a step. */
     static boolean allow(Memory memory, Step step) {
         Call first = step.first();
-        if (!consistent(memory.setup()) || first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
+        if (!consistent(memory.setup())) {
             return false;
         }
-        // The executor has one address tag for all threads.
-        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(Call::tagsAddress)) {
+        if (first.has(Arg.KILL) && (step.race() || !killable(memory, first.type()))) {
             return false;
         }
-        // Another call could take away the reason for an error.
-        if ((step.race() || first.has(Arg.KILL)) && step.calls().stream().anyMatch(call -> call.has(Arg.ERROR))) {
-            return false;
+        if (step.race() || first.has(Arg.KILL)) {
+            for (Call call : step.calls()) {
+                // The executor has one address tag for all threads, and a racing call could remove the reason for an error.
+                if (call.tagsAddress() || call.has(Arg.ERROR)) {
+                    return false;
+                }
+            }
         }
-        return step.calls().stream()
-                .skip(1)
-                .allMatch(call -> call.mm() == step.calls().get(1).mm()
-                        && memory.alive(call.mm())
-                        && !call.has(Arg.RACE)
-                        && !call.has(Arg.KILL)
-                        && mayRace(first.type(), call.type()));
+        List<Call> secondThread = step.calls().subList(1, step.calls().size());
+        for (Call call : secondThread) {
+            boolean isInThreadsProcess = call.mm() == secondThread.get(0).mm() && memory.alive(call.mm());
+            boolean isInterrupted = call.has(Arg.RACE) || call.has(Arg.KILL);
+            if (!isInThreadsProcess || isInterrupted || !mayRace(first.type(), call.type())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** A killed call reports nothing, so it must be one that other processes cannot notice. */

@@ -7,7 +7,7 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** The advice that a process can notice ({@code madvise_vma_behavior}). */
+/** The {@link Rule}s of the madvise(2) calls whose effect a process can notice ({@code madvise_vma_behavior}). */
 final class Madvise {
 
     /** Zaps the range, unless it is locked. Anonymous pages then read as zero, data and tags. */
@@ -49,7 +49,12 @@ final class Madvise {
 
     private Madvise() {}
 
-    /** madvise skips holes, and returns ENOMEM at the end if there was one. */
+    /**
+     * Builds the rule of one advice. Like madvise, it skips holes, and returns ENOMEM at the end if there was one.
+     *
+     * @param accepted the VMAs that take the advice
+     * @param change the effect on each mapped page
+     */
     private static Rule advice(Predicate<Vma> accepted, UnaryOperator<Page> change) {
         return new Rule(
                 Rule.every(vma -> !vma.mapped() || accepted.test(vma)),

@@ -7,7 +7,12 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
-/** The calls that create, change, move and remove VMAs. */
+/**
+ * The {@link Rule}s of the calls that create, change, move and remove VMAs: mmap, munmap, mprotect and mremap.
+ *
+ * <p>The predicates named {@code ...Limit} exclude calls that Linux allows, but whose result this specification cannot
+ * predict, or that the executor (the program that makes the calls on a real kernel) cannot make.
+ */
 final class Mappings {
     /** mmap with {@code MAP_FIXED} ({@code mmap_region}). */
     static final Rule MMAP = Rule.changing(Mappings::mappable, Mappings::map).limitedTo(Mappings::mmapLimit);
@@ -59,6 +64,7 @@ final class Mappings {
         return memory.set(call.range(), i -> Page.fresh(first.advanced(i)));
     }
 
+    /** The attributes of the first page that an mmap call creates. */
     static Vma vma(Call call) {
         Backing backing;
         if (call.is(Arg.MAP, "shared")) {
@@ -74,6 +80,7 @@ final class Mappings {
                 .with(Flag.WIPEONFORK, droppable);
     }
 
+    /** Applies a call's {@code prot=} and {@code mte=} to a VMA. */
     private static Vma protect(Vma vma, Call call) {
         return vma.with(Flag.READ, !call.is(Arg.PROT, "none"))
                 .with(Flag.WRITE, call.is(Arg.PROT, "rw"))
@@ -81,20 +88,27 @@ final class Mappings {
                 .with(Flag.MTE, vma.has(Flag.MTE) || call.has(Arg.MTE));
     }
 
+    /** Whether Linux accepts an mremap. The source must lie in one VMA. */
     private static boolean remappable(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
-        boolean uniform = IntStream.range(0, call.len())
-                .allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
-        boolean grows = call.has(Arg.GROW);
-        boolean keepsSource = call.has(Arg.DONTUNMAP);
-        if (!first.mapped() || !uniform || grows && keepsSource || memory.hugetlb() && (grows || keepsSource)) {
+        // advanced(0) drops the flags that belong to a PTE and not to its VMA.
+        boolean isOneVma = IntStream.range(0, call.len()).allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
+        if (!first.mapped() || !isOneVma) {
             return false;
         }
-        if (call.has(Arg.SHRINK)) {
-            return !grows && !keepsSource;
+        boolean grows = call.has(Arg.GROW);
+        boolean keepsSource = call.has(Arg.DONTUNMAP);
+        if (grows && keepsSource) {
+            return false;
+        }
+        if ((grows || keepsSource) && (memory.hugetlb() || call.has(Arg.SHRINK))) {
+            return false;
+        }
+        if (call.has(Arg.SHRINK) || !inPlace(call)) {
+            return true;
         }
         Range added = new Range(call.mm(), call.range().end(), call.get(Arg.GROW));
-        return !inPlace(call) || grows && memory.all(added, vma -> !vma.mapped());
+        return grows && memory.all(added, vma -> !vma.mapped());
     }
 
     private static boolean mremapLimit(Memory memory, Call call) {
@@ -102,25 +116,26 @@ final class Mappings {
         if (first.offset() + call.destination().len() > memory.pages()) {
             return false;
         }
-        // A move that fails half-way cannot be repeated if its source stays mapped.
+        // After an injected failure the executor repeats the call. That goes wrong if the move has failed half-way and
+        // its source stays mapped.
         if (call.has(Arg.DONTUNMAP) && call.has(Arg.FAIL_NTH) && call.len() > 1) {
             return false;
         }
-        // Nor can a move that may have unmapped the end of its source.
+        // It also goes wrong if the failed move has already unmapped the end of its source.
         if (call.has(Arg.SHRINK) && call.has(Arg.FAIL_NTH) && !inPlace(call)) {
             return false;
         }
         // The move unlocks the whole source VMA, whose bounds are the kernel's choice.
-        if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !isolated(memory, call)) {
+        if (call.has(Arg.DONTUNMAP) && first.has(Flag.LOCKED) && !hasNoLockedNeighbour(memory, call)) {
             return false;
         }
         // The executor moves a range onto itself with two system calls, by way of a free address.
-        return inPlace(call)
-                || !call.range().overlaps(call.destination())
-                || !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
+        boolean needsTwoMoves = !inPlace(call) && call.range().overlaps(call.destination());
+        boolean isPlainMove = !call.has(Arg.GROW) && !call.has(Arg.DONTUNMAP) && !call.has(Arg.FAIL_NTH);
+        return !needsTwoMoves || isPlainMove;
     }
 
-    private static boolean isolated(Memory memory, Call call) {
+    private static boolean hasNoLockedNeighbour(Memory memory, Call call) {
         return IntStream.of(call.va() - 1, call.range().end())
                 .noneMatch(va -> va >= 0
                         && va < memory.pages()

@@ -16,7 +16,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The whole state: the pages of each process, and the possible contents of each page of the file. Immutable. */
+/**
+ * The state of the system call specification: the pages of each process, and of the program's one file. Immutable.
+ *
+ * <p>The state holds a <em>set</em> of possible contents for each page, since Linux often has a choice: after
+ * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
+ * call computes the next state with the methods of this class.
+ */
 public final class Memory {
     /** The most processes that a program has at a time. */
     public static final int PROCESSES = Arg.MM.max() + 1;
@@ -26,6 +32,7 @@ public final class Memory {
     /** The pages of each process; empty for a process that does not exist. */
     private final List<List<Page>> processes;
 
+    /** For each page of the file, the contents that it may have. */
     private final List<Set<Content>> file;
 
     private Memory(Call setup, List<List<Page>> processes, List<Set<Content>> file) {
@@ -76,6 +83,7 @@ public final class Memory {
         return Sets.flatMap(page.now(), value -> contents(page.vma(), value));
     }
 
+    /** The contents behind one value: its anonymous page, or else whatever the file may hold at the VMA's offset. */
     Set<Content> contents(Vma vma, Value value) {
         Content anon = value.anon();
         return anon == null ? file(vma.offset()) : Set.of(anon);
@@ -106,6 +114,7 @@ public final class Memory {
         return file.get(offset);
     }
 
+    /** Whether the VMA of every page in a range passes the test. */
     boolean all(Range range, Predicate<Vma> test) {
         for (int va = range.va(); va < range.end(); va++) {
             if (!test.test(vma(range.mm(), va))) {
@@ -145,12 +154,16 @@ public final class Memory {
         return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(file(offset + i))));
     }
 
-    /** Changes pages of the file. As in POSIX, a private mapping may or may not see that: it may have a copy by now. */
+    /**
+     * Changes pages of the file. As in POSIX, a private mapping may or may not see the change, since it may have got
+     * its own copy by now. So its old contents stay possible.
+     */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
         return updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(copies(page)))
                 .withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
+    /** The values that a page would have if it had been copied from the file now. */
     private Set<Value> copies(Page page) {
         return Sets.flatMap(
                 page.values(),
@@ -178,6 +191,7 @@ public final class Memory {
         return joined;
     }
 
+    /** Returns a copy of a list with {@code count} elements from {@code first} on replaced. */
     private static <T> List<T> replaced(List<T> list, int first, int count, IntFunction<T> element) {
         List<T> copy = new ArrayList<>(list);
         for (int i = 0; i < count; i++) {

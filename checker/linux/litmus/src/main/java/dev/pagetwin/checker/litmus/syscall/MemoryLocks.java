@@ -3,7 +3,7 @@ package dev.pagetwin.checker.litmus.syscall;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
-/** {@code mlock} and its accounting ({@code mlock_fixup}). */
+/** The {@link Rule}s of mlock, munlock and the count of locked pages ({@code mlock_fixup}). */
 final class MemoryLocks {
     /** Sets the flag first and then faults pages in, so the range is locked even if that fails. */
     static final Rule MLOCK = new Rule(
@@ -32,6 +32,7 @@ final class MemoryLocks {
 
     private MemoryLocks() {}
 
+    /** Whether every page of the range can be faulted in, so that mlock must return 0. */
     private static boolean populates(Memory memory, Call call) {
         return memory.all(call.range(), vma -> vma.permits(Flag.READ) && !vma.registered());
     }

@@ -6,7 +6,8 @@ import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.function.UnaryOperator;
 
 /**
- * A pinned page stays the one that the process maps, so the process sees what a device writes ({@code pin_user_pages}).
+ * The {@link Rule}s of pinning a page ({@code pin_user_pages}), and of a device's writes to it. A pinned page must stay
+ * the one that the process maps, so that the process sees what the device writes.
  */
 final class Pins {
     /** Dirties a page and pins it for writing. A process has one pin; an earlier one ends. */

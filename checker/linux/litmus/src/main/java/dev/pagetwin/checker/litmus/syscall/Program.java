@@ -9,7 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A test: settings, and the calls of up to three processes in one global order.
+ * A test program: its settings, and the calls of up to three processes in one global order. A call with {@code race=N}
+ * runs while a second thread makes the next N calls.
  *
  * @param setup a call of type {@link CallType#SETUP}
  */
@@ -44,14 +45,19 @@ public record Program(Call setup, List<Call> calls) {
     /** The calls, with those of each race grouped. */
     public List<Step> steps() {
         List<Step> steps = new ArrayList<>();
-        for (int at = 0; at < calls.size(); at += 1 + calls.get(at).get(Arg.RACE)) {
-            steps.add(new Step(calls.subList(
-                    at, Math.min(calls.size(), at + 1 + calls.get(at).get(Arg.RACE)))));
+        int first = 0;
+        while (first < calls.size()) {
+            int next = first + 1 + calls.get(first).get(Arg.RACE);
+            steps.add(new Step(calls.subList(first, Math.min(calls.size(), next))));
+            first = next;
         }
         return steps;
     }
 
-    /** This program without the calls that the specification does not define; an undefined race runs in sequence. */
+    /**
+     * Returns this program without the calls that the specification does not define where they stand. The calls of an
+     * undefined race are tried one after the other instead.
+     */
     public Program defined() {
         List<Call> kept = new ArrayList<>();
         Memory memory = Memory.initial(setup);

@@ -13,7 +13,12 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
-/** A process reads what it last stored. A read also rules out the possible values that it did not return. */
+/**
+ * The {@link Rule}s of the calls that read data or tags. A process must read what it last stored.
+ *
+ * <p>A page may have several possible contents ({@link Memory}). A read must agree with at least one of them, and rules
+ * out the others for all later reads.
+ */
 final class Reads {
     /** Reads the data and tags of whole pages. */
     static final Rule READ = Rule.observing(Rule.ALWAYS, reading(Field.DATA, Field.TAG));
@@ -41,6 +46,7 @@ final class Reads {
 
     private Reads() {}
 
+    /** Whether ptrace can read the tags of a VMA. */
     static boolean showsTags(Vma vma) {
         return vma.has(Flag.MTE) && vma.permits(Flag.READ);
     }
@@ -57,36 +63,42 @@ final class Reads {
         };
     }
 
+    /** Checks what the call has read from its i-th page, and returns the state with only the contents that agree. */
     static Memory read(Memory memory, Call call, int i, Field[] fields, Content seen) throws Violation {
-        Range at = call.range().page(i);
-        Set<Content> possible = memory.contents(at.mm(), at.va());
+        Range pageRange = call.range().page(i);
+        Set<Content> possible = memory.contents(pageRange.mm(), pageRange.va());
         Set<Content> matching = possible;
         for (Field field : fields) {
             if (field == Field.TAG
-                    && !memory.page(at).vma().has(Flag.MTE)
+                    && !memory.page(pageRange).vma().has(Flag.MTE)
                     && !call.type().byGuest()) {
-                // Without PROT_MTE every tag reads as 0, whatever the page has.
+                // Without PROT_MTE every tag must read as 0. That tells nothing about the page, so only the check counts.
                 matching(Set.of(Content.ZERO), call, i, field, seen);
             } else {
                 matching = matching(matching, call, i, field, seen);
             }
         }
-        return matching.size() == possible.size() ? memory : narrowed(memory, at, matching);
+        return matching.size() == possible.size() ? memory : narrowed(memory, pageRange, matching);
     }
 
-    private static Memory narrowed(Memory memory, Range at, Set<Content> matching) {
-        Vma vma = memory.page(at).vma();
+    /** Keeps only the given contents of a page: in the file for a shared mapping, and otherwise in the process. */
+    private static Memory narrowed(Memory memory, Range pageRange, Set<Content> matching) {
+        Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
             return memory.withFile(vma.offset(), 1, old -> matching);
         }
         return memory.update(
-                at,
+                pageRange,
                 page -> new Page(
                         vma,
                         Sets.filter(page.now(), value -> Sets.any(memory.contents(vma, value), matching::contains))));
     }
 
-    /** The possible contents that agree with what the call read from its i-th page; at least one. */
+    /**
+     * Returns the possible contents that agree with what the call has read from its i-th page.
+     *
+     * @throws Violation if there are none
+     */
     static Set<Content> matching(Set<Content> possible, Call call, int i, Field field, Content seen) throws Violation {
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         ToIntFunction<Content> mismatch = content -> content.mismatch(seen, field, call.get(Arg.GRANULE), count);
@@ -94,6 +106,7 @@ final class Reads {
         if (!matching.isEmpty()) {
             return matching;
         }
+        // Report the content that agrees for longest, at its first wrong granule.
         int granule = possible.stream().mapToInt(mismatch).max().orElseThrow();
         List<Long> allowed = possible.stream()
                 .filter(content -> mismatch.applyAsInt(content) == granule)
@@ -122,10 +135,11 @@ final class Reads {
         Fault fault = seen.pages().get(0).fault();
         // Without PROT_MTE no tag is checked, whatever the page has.
         boolean checksTags = memory.vma(call.mm(), call.va()).has(Flag.MTE);
-        Set<Content> matching = Sets.filter(
-                memory.contents(call.mm(), call.va()),
-                content -> (!checksTags || content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG))
-                        == (fault == Fault.NONE));
+        boolean hasPassed = fault == Fault.NONE;
+        Set<Content> matching = Sets.filter(memory.contents(call.mm(), call.va()), content -> {
+            boolean wouldPass = !checksTags || content.get(Field.TAG, call.get(Arg.GRANULE)) == call.get(Arg.TAG);
+            return wouldPass == hasPassed;
+        });
         if (matching.isEmpty()) {
             throw Violation.fault(call, 0, fault, fault == Fault.NONE ? Fault.TAG_CHECK : Fault.NONE);
         }

@@ -37,6 +37,7 @@ record Rule(
     /** A call that the specification defines in no state. */
     static final Rule UNDEFINED = changing(ALWAYS, NO_EFFECT).limitedTo(ALWAYS.negate());
 
+    /** Checks what a call has observed, and returns the state that remains possible. */
     interface Judge {
         /** @throws Violation if the call may not give this observation in this state */
         Memory apply(Memory memory, Call call, Observation seen) throws Violation;
@@ -52,14 +53,17 @@ record Rule(
         return new Rule(precondition, ALWAYS, (memory, call, seen) -> returns(0, memory, seen), effect);
     }
 
+    /** Returns this rule with one more precondition. */
     Rule requiring(BiPredicate<Memory, Call> more) {
         return new Rule(precondition.and(more), limit, judge, effect);
     }
 
+    /** Returns this rule with one more limit. */
     Rule limitedTo(BiPredicate<Memory, Call> more) {
         return new Rule(precondition, limit.and(more), judge, effect);
     }
 
+    /** Checks the call's result, and returns the state unchanged. */
     static Memory returns(long expected, Memory memory, Observation seen) throws Violation {
         if (seen.result() != expected) {
             throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), expected);
@@ -81,6 +85,7 @@ record Rule(
         return !call.has(Arg.FAIL_NTH);
     }
 
+    /** Whether no injected failure and no memory limit can make the call fail. */
     static boolean noShortage(Memory memory, Call call) {
         return noInjection(memory, call)
                 && !memory.setup().has(Arg.LIMIT)

@@ -5,10 +5,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One call, or a race: a first call, and the calls that another thread makes while the first is in progress.
+ * The unit in which a program is judged: one call, or a race. A race is a first call, and the calls that a second
+ * thread makes while the first is in progress.
  *
- * <p>A race must be linearizable per page: for each page, the first call takes effect before, between or after the
- * others.
+ * <p>The specification defines only the races that are linearizable for each page: on each page, the first call must
+ * seem to take effect before, between or after the other calls. Most of this class decides which races Linux gives that
+ * guarantee for.
  */
 public record Step(List<Call> calls) {
     public Step(Call call) {
@@ -24,14 +26,17 @@ public record Step(List<Call> calls) {
     }
 
     /**
-     * A state with the VMAs after this step, whatever the kernel will answer; its data and tags mean nothing.
+     * Predicts the VMAs after this step, which do not depend on what the kernel answers. The data and tags of the
+     * returned state mean nothing.
      *
      * @return null if the specification does not define the step. A race must leave the same VMAs in every order.
      */
     public @Nullable Memory predict(Memory before) {
-        if (first().get(Arg.RACE) != calls.size() - 1
-                || !Limits.allow(before, this)
-                || race() && !before.unchecked() && !linearizable()) {
+        boolean hasAllRacingCalls = first().get(Arg.RACE) == calls.size() - 1;
+        if (!hasAllRacingCalls || !Limits.allow(before, this)) {
+            return null;
+        }
+        if (race() && !before.unchecked() && !linearizable()) {
             return null;
         }
         Memory after = null;
@@ -39,7 +44,8 @@ public record Step(List<Call> calls) {
             Memory memory = before;
             for (int index : order) {
                 Call call = calls.get(index);
-                if (memory.defines(call) || Limits.allowUndefined(memory, call) && call.has(Arg.KILL)) {
+                // An undefined call of an unchecked program is taken to change nothing, unless it is killed.
+                if (memory.defines(call) || (Limits.allowUndefined(memory, call) && call.has(Arg.KILL))) {
                     memory = effect(memory, call);
                 } else if (!Limits.allowUndefined(memory, call)) {
                     return null;
@@ -53,11 +59,12 @@ public record Step(List<Call> calls) {
         return after;
     }
 
+    /** Applies a call's effect. A killed call has that of an exit. */
     static Memory effect(Memory memory, Call call) {
         return (call.has(Arg.KILL) ? Processes.EXIT : call.rule()).effect().apply(memory, call);
     }
 
-    /** The orders in which the calls may take effect, as indexes. */
+    /** The orders in which the calls may take effect, as lists of their indexes. For three calls: 012, 102 and 120. */
     List<List<Integer>> orders() {
         List<List<Integer>> orders = new ArrayList<>();
         for (int position = 0; position < calls.size(); position++) {
@@ -83,26 +90,27 @@ public record Step(List<Call> calls) {
     }
 
     /**
-     * A call on a range reaches its pages in any order. An observation rules out orders for all pages at once, which is
-     * right only if the other thread uses a single page. Without observations every order stays possible.
+     * Whether a race of a call on a range can be judged. That call reaches its pages in any order, but the oracle lets
+     * an observation rule out an order for all pages at once. That is right only if the other thread uses a single
+     * page, or if nothing is observed.
      */
     private boolean orderedByOnePage() {
         List<Call> others =
                 calls.stream().skip(1).filter(call -> !call.type().invisible()).toList();
-        return calls.stream()
-                        .noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS))
-                || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
+        boolean observesNothing = calls.stream().noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS));
+        return observesNothing || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
     }
 
     /**
-     * munmap drops the VMA before its PTEs. In between, an access that needs the kernel fails and a later one may not.
+     * Whether two accesses could see an munmap half done. It removes the VMA before the PTEs. In between, an access
+     * that needs the kernel fails, while a later one through a PTE still succeeds.
      */
     private boolean seesHalfOfMunmap() {
-        return (first().type() == CallType.MUNMAP || first().has(Arg.SHRINK))
-                && calls.stream()
-                                .filter(call -> call.type().access() && call.mm() == first().mm())
-                                .count()
-                        > 1;
+        if (first().type() != CallType.MUNMAP && !first().has(Arg.SHRINK)) {
+            return false;
+        }
+        long accessesOfProcess = calls.stream().filter(call -> call.type().access() && call.mm() == first().mm()).count();
+        return accessesOfProcess > 1;
     }
 
     private static boolean samePage(Call first, Call other) {
@@ -146,10 +154,8 @@ public record Step(List<Call> calls) {
         // An mmap or mremap that has to be repeated may already have unmapped its destination.
         boolean repeated =
                 call.has(Arg.FAIL_NTH) && !call.type().access() && !call.type().invisible();
-        boolean piecewise = call.type() == CallType.MREMAP && call.len() > 1;
-        return repeated
-                || piecewise
-                        && call.mm() == other.mm()
-                        && (!other.type().access() || other.range().overlaps(call.destination()));
+        boolean movesPiecewise = call.type() == CallType.MREMAP && call.len() > 1;
+        boolean mayNoticeMove = !other.type().access() || other.range().overlaps(call.destination());
+        return repeated || (movesPiecewise && call.mm() == other.mm() && mayNoticeMove);
     }
 }

@@ -4,7 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Judges the observations of a program, step by step. Immutable.
+ * Judges what a program has observed on a real kernel, one {@link Step} at a time. Immutable.
+ *
+ * <p>The oracle keeps every {@link Memory} state that explains the observations so far. For a step, it tries each state
+ * with each order of the step's calls, and keeps the results that the calls' {@link Rule}s accept. If none is left, the
+ * kernel has violated the specification.
  *
  * @param states the states that explain all observations so far: one, or several after a race
  */
@@ -29,6 +33,7 @@ public record SyscallOracle(List<Memory> states) {
      */
     public SyscallOracle after(Step step, List<Observation> seen) throws Violation {
         if (memory().unchecked()) {
+            // All that is checked in such a program is that no locked or hugetlb page is counted after munmap.all.
             if (step.first().type() == CallType.MUNMAP_ALL) {
                 Rule.returns(0, memory(), seen.get(0));
             }
@@ -59,6 +64,7 @@ public record SyscallOracle(List<Memory> states) {
                 join ? List.of(next.stream().reduce(Memory::join).orElseThrow()) : next);
     }
 
+    /** Applies the calls of a step in one order, and checks their observations. */
     private static Memory inOrder(Memory before, Step step, List<Integer> order, List<Observation> seen)
             throws Violation {
         Memory memory = before;
@@ -78,7 +84,10 @@ public record SyscallOracle(List<Memory> states) {
         return memory;
     }
 
-    /** After an I/O error a page may be unreadable for good, but it never has wrong contents. */
+    /**
+     * Whether an access may fail although its VMA permits it: after an injected failure, under a memory limit, or in a
+     * race with a truncation. Even then it must never return wrong contents.
+     */
     private static boolean mayFail(Memory memory, Step step, Call call) {
         return call.has(Arg.FAIL_NTH)
                 || memory.setup().has(Arg.IO_ERRORS)

@@ -7,10 +7,12 @@ import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /**
- * One ptrace request for the tags from a granule of the first page to the end of the last
- * ({@code __access_remote_tags}). It stops at the first page that has no tags or cannot be accessed. Pages beyond the
- * new {@code iov_len} have an error. {@code KVM_ARM_MTE_COPY_TAGS} does the same for whole pages, and returns how far
- * it got.
+ * The {@link Rule} of a request that reads or writes the tags of several pages at once: with ptrace
+ * ({@code __access_remote_tags}), or with {@code KVM_ARM_MTE_COPY_TAGS}.
+ *
+ * <p>A ptrace request runs from a granule of the first page to the end of the last page, and a KVM request covers whole
+ * pages. Both stop at the first page that has no tags or cannot be accessed, and tell how far they got. The observation
+ * has an error for that page and for all later ones.
  */
 final class TagRanges {
     private static final int MAX_PAGES = 16;
@@ -33,13 +35,13 @@ final class TagRanges {
         boolean copied = true;
         Memory memory = before;
         for (int i = 0; i < call.len(); i++) {
-            Range at = call.range().page(i);
+            Range pageRange = call.range().page(i);
             Observation.Access access = seen.pages().get(i);
-            copied &= accessible(memory, call.with(Arg.VA, at.va()), writes);
+            copied &= accessible(memory, call.with(Arg.VA, pageRange.va()), writes);
             if (copied && call.has(Arg.CUT) && i == call.len() - 1) {
-                // KVM clears the tags that it has failed to fetch.
+                // The buffer is too short for the last page. KVM may clear the tags that it has failed to fetch.
                 if (writes) {
-                    memory = memory.join(tagged(memory, at, Call.of(CallType.STG), 0));
+                    memory = memory.join(withTagsWritten(memory, pageRange, Call.of(CallType.STG), 0));
                 }
                 copied = false;
             }
@@ -48,7 +50,7 @@ final class TagRanges {
             if (access.fault() != expected) {
                 throw Violation.fault(call, i, access.fault(), expected);
             } else if (copied && writes) {
-                memory = tagged(memory, at, call.as(CallType.STG).with(Arg.GRANULE, first), i);
+                memory = withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, first), i);
             } else if (copied) {
                 // Of a part of a page, only the first tag is judged.
                 Call read = first == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;
@@ -66,12 +68,13 @@ final class TagRanges {
         return writes ? Writes.pokeable(memory, call) : Reads.showsTags(vma);
     }
 
-    private static Memory tagged(Memory memory, Range at, Call stg, int i) {
+    /** The state after the i-th page has got its tags, from the granule of {@code stg} to the end of the page. */
+    private static Memory withTagsWritten(Memory memory, Range pageRange, Call stg, int i) {
         Call toEnd = stg.with(Arg.GRANULES, Content.GRANULES - stg.get(Arg.GRANULE));
-        return Writes.written(memory, at, memory.page(at).now(), Writes.change(toEnd, i));
+        return Writes.written(memory, pageRange, memory.page(pageRange).now(), Writes.change(toEnd, i));
     }
 
-    /** Releases differ in whether a tracer may write to a read-only hugetlb page. */
+    /** Whether the call pokes a read-only hugetlb page. Releases differ in whether a tracer may do that. */
     private static boolean forcesHugetlb(Memory memory, Call call) {
         return call.type() == CallType.PTRACE_POKE_RANGE
                 && !memory.all(call.range(), vma -> !vma.has(Flag.HUGETLB) || vma.has(Flag.WRITE));

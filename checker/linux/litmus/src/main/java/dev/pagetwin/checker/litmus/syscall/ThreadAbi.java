@@ -9,11 +9,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What {@code memory-tagging-extension.rst} and {@code tagged-address-abi.rst} promise a thread.
+ * The {@link Rule}s of the calls {@code mte.*}, which test what {@code memory-tagging-extension.rst} and
+ * {@code tagged-address-abi.rst} promise a thread.
  *
- * <p>Each call runs in a new thread with a page of its own. That takes the call's settings, goes through the event
- * {@link Arg#ACROSS}, observes one thing and ends. So a result depends on the arguments alone, and {@link Memory} has
- * no thread state.
+ * <p>Each such call is a small test of its own. It starts a new thread with a private page. The thread applies the
+ * settings in the call's arguments, goes through the event that {@link Arg#ACROSS} names (a fork, for example),
+ * observes one thing, and ends. So the right result depends on the arguments alone, and {@link Memory} needs no thread
+ * state.
  */
 public final class ThreadAbi {
     /** The allocation tag of the granule that {@code mte.access} uses. */
@@ -22,13 +24,15 @@ public final class ThreadAbi {
     /** The tags for which a short buffer of {@code mte.refusal} has room. */
     public static final int SHORT_BUFFER = 5;
 
-    private static final int PR_MTE_TCF_SHIFT = 1, PR_MTE_TAG_SHIFT = 3, PR_MTE_STORE_ONLY_SHIFT = 19;
+    private static final int PR_MTE_TCF_SHIFT = 1;
+    private static final int PR_MTE_TAG_SHIFT = 3;
+    private static final int PR_MTE_STORE_ONLY_SHIFT = 19;
 
     /**
      * Reads a thread's MTE settings. The tracer reads the register set before any event. Only a new program is sure to
      * have its initial mappings.
      */
-    static final Rule STATE = returning(ThreadAbi::state, ThreadAbi::stateText)
+    static final Rule STATE = returning(ThreadAbi::expectedState, ThreadAbi::stateText)
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "async-faults") || call.is(Arg.CHECKS, "async"))
@@ -36,7 +40,7 @@ public final class ThreadAbi {
             .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
 
     /** An access under the thread's tag check mode. The user may have set any preferred mode. */
-    static final Rule ACCESS = returning(ThreadAbi::access, (call, result) -> text(result))
+    static final Rule ACCESS = returning(ThreadAbi::expectedEffects, (call, result) -> text(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
             .limitedTo(
                     (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
@@ -73,8 +77,11 @@ public final class ThreadAbi {
         };
     }
 
-    /** The settings after the event. All other events keep them. */
-    private static Call settings(Call call) {
+    /**
+     * The thread's settings after the event. An exec resets them, and a signal handler runs with {@code PSTATE.TCO}
+     * clear.
+     */
+    private static Call settingsAfterEvent(Call call) {
         return switch (call.word(Arg.ACROSS)) {
             case "exec" -> Call.of(call.type());
             case "handler" -> call.with(Arg.TCO, false);
@@ -82,17 +89,18 @@ public final class ThreadAbi {
         };
     }
 
-    private static long state(Call call) {
-        Call now = settings(call);
+    /** The right result of {@code mte.state}, for the value that its {@code show=} asks for. */
+    private static long expectedState(Call call) {
+        Call settings = settingsAfterEvent(call);
         return switch (call.word(Arg.SHOW)) {
             case "control", "regset" ->
-                now.get(Arg.ENABLE)
-                        | now.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
-                        | now.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
-                        | now.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
-            case "tco" -> now.get(Arg.TCO);
+                settings.get(Arg.ENABLE)
+                        | settings.get(Arg.CHECKS) << PR_MTE_TCF_SHIFT
+                        | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
+                        | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
+            case "tco" -> settings.get(Arg.TCO);
             // An empty mask gives tag 0.
-            case "generated-tags" -> Math.max(now.get(Arg.INCLUDE), 1);
+            case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
             case "initial-tags" -> 0;
             case "hwcap" -> 1;
             // The thread stores through a wrong tag right before the event. It gets one signal, and nobody else any.
@@ -104,29 +112,32 @@ public final class ThreadAbi {
     }
 
     /** How an access is checked: none, sync or async ({@code mte_update_sctlr_user}). */
-    private static String mode(Call now, boolean writes) {
-        if (now.has(Arg.STORE_ONLY) && !writes) {
+    private static String checkMode(Call settings, boolean writes) {
+        if (settings.has(Arg.STORE_ONLY) && !writes) {
             return "none";
         }
-        String mode = now.word(now.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
+        String mode = settings.word(settings.is(Arg.CHECKS, "both") ? Arg.PREFERRED : Arg.CHECKS);
         if (!mode.equals("asymm")) {
             return mode;
         }
         return writes ? "async" : "sync";
     }
 
-    /** The document asks the kernel for its best effort. Here that means the plain copies of read() and write(). */
-    private static long access(Call call) {
-        Call now = settings(call);
+    /**
+     * The right result of {@code mte.access}, as a set of {@link Effect} bits. For the kernel's own accesses, the
+     * document promises tag checks only as a best effort. The plain copies of read() and write() are held to them here.
+     */
+    private static long expectedEffects(Call call) {
+        Call settings = settingsAfterEvent(call);
         String by = call.word(Arg.BY);
-        String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : mode(now, by.endsWith("store"));
+        String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : checkMode(settings, by.endsWith("store"));
         if (by.startsWith("kernel")) {
-            boolean refused = mode.equals("sync") || call.has(Arg.TAG) && !now.has(Arg.ENABLE);
+            boolean refused = mode.equals("sync") || call.has(Arg.TAG) && !settings.has(Arg.ENABLE);
             return bits(refused ? Effect.EFAULT : Effect.ACCESS);
         }
         boolean handled = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
         Effect address = call.is(Arg.SIGSEGV, "tag-bits") && call.has(Arg.TAG) ? Effect.TAGGED_SI_ADDR : Effect.SI_ADDR;
-        return switch (now.has(Arg.TCO) ? "none" : mode) {
+        return switch (settings.has(Arg.TCO) ? "none" : mode) {
             case "sync" -> handled ? bits(Effect.SEGV_MTESERR, address) : bits(Effect.DEATH);
             case "async" -> bits(Effect.ACCESS) | (handled ? bits(Effect.SEGV_MTEAERR, Effect.NULL_SI_ADDR) : 0);
             default -> bits(Effect.ACCESS);
@@ -170,7 +181,10 @@ public final class ThreadAbi {
         return parts.toString();
     }
 
-    /** Without {@code PROT_MTE} Linux returns EIO, while the document of 6.12 says EOPNOTSUPP. */
+    /**
+     * Checks the result of {@code mte.refusal}. For ptrace on a page without {@code PROT_MTE}, Linux returns EIO, while
+     * the document of 6.12 says EOPNOTSUPP. Both are accepted.
+     */
     private static Memory judgeRefusal(Memory memory, Call call, Observation seen) throws Violation {
         String target = call.word(Arg.OF);
         if (target.endsWith("untagged") && Errno.text(seen.result()).equals("EOPNOTSUPP")) {

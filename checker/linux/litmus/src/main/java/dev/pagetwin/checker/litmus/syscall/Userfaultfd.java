@@ -10,8 +10,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BiPredicate;
 
-/** userfaultfd. The calls that fill or move pages may stop anywhere, and return the number of pages done. */
+/**
+ * The {@link Rule}s of the userfaultfd calls that register a range, and that fill or move pages. The latter may stop at
+ * any page, and return the number of pages that they have done. {@link WriteProtection} has the calls for write
+ * protection.
+ */
 final class Userfaultfd {
+    /** The page that {@code UFFDIO_COPY} copies from. */
     private static final Content SOURCE =
             Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
@@ -28,17 +33,17 @@ final class Userfaultfd {
     static final Rule COPY = Rule.observing(
             (memory, call) ->
                     memory.all(call.range(), vma -> call.has(Arg.WP) ? vma.has(Flag.UFFD_WP) : vma.registered()),
-            eachDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
+            forEachPageDone((memory, call, i) -> fill(memory, call, i, SOURCE)));
 
     /** {@code UFFDIO_ZEROPAGE}: fills missing pages with zero data and tags. */
     static final Rule ZERO =
-            Rule.observing(REGISTERED, eachDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
+            Rule.observing(REGISTERED, forEachPageDone((memory, call, i) -> fill(memory, call, i, Content.ZERO)));
 
     /** {@code UFFDIO_CONTINUE} only maps what the file has. */
     static final Rule CONTINUE = Rule.observing(Rule.every(vma -> vma.has(Flag.UFFD_MINOR)), Rule.ANY_RESULT);
 
     /** {@code UFFDIO_MOVE}: data and tags move, write protection does not ({@code move_pages_pte}). */
-    static final Rule MOVE = Rule.observing(Userfaultfd::movable, eachDone(Userfaultfd::move));
+    static final Rule MOVE = Rule.observing(Userfaultfd::movable, forEachPageDone(Userfaultfd::move));
 
     private Userfaultfd() {}
 
@@ -47,7 +52,8 @@ final class Userfaultfd {
         Memory apply(Memory memory, Call call, int i) throws Violation;
     }
 
-    private static Rule.Judge eachDone(PageStep step) {
+    /** Builds a judge that applies {@code step} to as many pages as the call has returned. */
+    private static Rule.Judge forEachPageDone(PageStep step) {
         return (before, call, seen) -> {
             if (seen.result() > call.len()) {
                 throw Violation.result(Violation.Kind.WRONG_RESULT, seen.result(), call.len());
@@ -61,34 +67,28 @@ final class Userfaultfd {
     }
 
     private static boolean registrable(Memory memory, Call call) {
-        return memory.all(
-                call.range(),
-                vma -> vma.mapped()
-                        && !vma.has(Flag.DROPPABLE)
-                        && !memory.onDisk(vma)
-                        && (!vma.has(Flag.UFFD_WP)
-                                || call.has(Arg.ENDS_WP)
-                                || Arg.MODE.text(call.get(Arg.MODE)).contains("wp"))
-                        && (vma.fileBacked() || !call.is(Arg.MODE, "minor")));
+        boolean mayReplaceWp = call.has(Arg.ENDS_WP) || call.word(Arg.MODE).contains("wp");
+        boolean needsFile = call.is(Arg.MODE, "minor");
+        return memory.all(call.range(), vma -> {
+            boolean isSupported = vma.mapped() && !vma.has(Flag.DROPPABLE) && !memory.onDisk(vma);
+            return isSupported && (mayReplaceWp || !vma.has(Flag.UFFD_WP)) && (vma.fileBacked() || !needsFile);
+        });
     }
 
     private static Memory register(Memory memory, Call call) {
-        String mode = Arg.MODE.text(call.get(Arg.MODE));
-        return memory.update(
-                call.range(),
-                page -> (mode.contains("wp")
-                                ? page
-                                : page.or(page.unregistered().values()))
-                        .with(Flag.UFFD_MISSING, mode.contains("missing"))
-                        .with(Flag.UFFD_WP, mode.contains("wp"))
-                        .with(Flag.UFFD_MINOR, mode.contains("minor")));
+        String mode = call.word(Arg.MODE);
+        return memory.update(call.range(), page -> {
+            // Without the wp mode, the page may or may not lose its write protection.
+            Page after = mode.contains("wp") ? page : page.or(page.unregistered().values());
+            return after.with(Flag.UFFD_MISSING, mode.contains("missing")).with(Flag.UFFD_WP, mode.contains("wp")).with(Flag.UFFD_MINOR, mode.contains("minor"));
+        });
     }
 
     private static Memory fill(Memory memory, Call call, int i, Content content) throws Violation {
-        Range at = call.range().page(i);
-        requireEmpty(memory, at, i);
-        return Writes.written(memory, at, memory.page(at).now(), old -> content)
-                .update(at, page -> page.map(value -> value.protect(call.has(Arg.WP))));
+        Range pageRange = call.range().page(i);
+        requireEmpty(memory, pageRange, i);
+        return Writes.written(memory, pageRange, memory.page(pageRange).now(), old -> content)
+                .update(pageRange, page -> page.map(value -> value.protect(call.has(Arg.WP))));
     }
 
     private static boolean movable(Memory memory, Call call) {
@@ -106,14 +106,17 @@ final class Userfaultfd {
         return memory.update(to, page -> new Page(page.vma(), moved)).update(from, page -> Page.fresh(page.vma()));
     }
 
-    /** A page that exists is never replaced. A private mapping has no page of its own while it sees the file. */
-    private static void requireEmpty(Memory memory, Range at, int i) throws Violation {
-        Page page = memory.page(at);
+    /**
+     * Throws if the call has filled a page that must have existed. A private mapping that still sees the file counts as
+     * empty, and so does a page of zeros.
+     */
+    private static void requireEmpty(Memory memory, Range pageRange, int i) throws Violation {
+        Page page = memory.page(pageRange);
         boolean seesFile = !page.vma().shared() && Sets.any(page.values(), value -> value.anon() == null);
         if (!seesFile && !Faults.mayBeMissing(memory, page)) {
             throw new Violation(
                     new Violation.Mismatch(Violation.Kind.WRONG_RESULT, i, 0, i + 1, List.of((long) i)),
-                    "page " + at.va() + ": was replaced, expected EEXIST");
+                    "page " + pageRange.va() + ": was replaced, expected EEXIST");
         }
     }
 }

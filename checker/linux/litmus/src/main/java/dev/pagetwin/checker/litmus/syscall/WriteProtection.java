@@ -13,8 +13,11 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
 /**
- * The write protection of userfaultfd ({@code userfaultfd.rst}). It lasts for as long as the page's contents do, also
- * if they are zeros. A write is a userfault. In asynchronous mode it takes place instead, and ends the protection.
+ * The {@link Rule}s of userfaultfd's write protection ({@code userfaultfd.rst}).
+ *
+ * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page is
+ * a userfault. In asynchronous mode the write takes place instead, and ends the protection. The specification does not
+ * know whether a page of zeros or of the file has a PTE, so several rules allow both.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
@@ -47,7 +50,7 @@ final class WriteProtection {
         return memory.setup().is(Arg.TRACKING, "async");
     }
 
-    /** The values that a page can have had if a write to it has taken place, without their protection. */
+    /** The values that a page can have had, given that a write to it has succeeded. They are no longer protected. */
     static Set<Value> writable(Memory memory, Page page) {
         return async(memory)
                 ? Sets.map(page.now(), value -> value.protect(false))
@@ -56,11 +59,10 @@ final class WriteProtection {
 
     /** In asynchronous mode a write fault ends the protection, even if no write follows. */
     static Memory afterWriteFaults(Memory memory, Call call) {
-        return !async(memory) || !memory.alive(call.mm()) || !call.type().takes(Arg.VA)
-                ? memory
-                : memory.update(
-                        call.range(),
-                        page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
+        if (!async(memory) || !memory.alive(call.mm()) || !call.type().takes(Arg.VA)) {
+            return memory;
+        }
+        return memory.update(call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
     }
 
     private static boolean mayFaultForWrite(Call call, Vma vma) {
@@ -72,11 +74,17 @@ final class WriteProtection {
         };
     }
 
+    /**
+     * Whether {@code UFFDIO_WRITEPROTECT} skips the page if its PTE is empty, as it does for anonymous memory by
+     * default.
+     */
     private static boolean skipsEmpty(Memory memory, Page page) {
         return page.vma().anonymous() && !memory.setup().has(Arg.TRACKING);
     }
 
-    /** Whether a page of zeros, or one of the file, has a PTE is the kernel's choice, unless it is protected. */
+    /**
+     * Sets or clears the protection. If empty PTEs are skipped and the page may have one, it may also stay unprotected.
+     */
     private static Page protect(Page page, boolean on, boolean skipsEmpty) {
         Page changed = page.or(page.now()).map(value -> value.protect(on));
         boolean mayBeEmpty = Sets.any(
@@ -85,6 +93,10 @@ final class WriteProtection {
         return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
+    /**
+     * Checks the number of protected pages. If that is the least or the greatest possible, it settles every doubtful
+     * page.
+     */
     private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
         long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
         long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
@@ -105,7 +117,10 @@ final class WriteProtection {
         });
     }
 
-    /** Only a private page that is not all zeros is sure to have a PTE. */
+    /**
+     * Checks that a scan has found at least the pages that were certainly written: unprotected private pages that are
+     * not all zeros.
+     */
     private static Memory reportsWrites(Memory memory, Call call, Observation seen) throws Violation {
         long written = IntStream.range(0, call.len())
                 .mapToObj(i -> memory.page(call.range().page(i)).now())

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import java.util.function.UnaryOperator;
 
-/** Stores of data and of tags. Both break copy-on-write and cancel {@code MADV_FREE} ({@code do_wp_page}). */
+/**
+ * The {@link Rule}s of the calls that store data or tags. Both kinds of store break copy-on-write and cancel
+ * {@code MADV_FREE} ({@code do_wp_page}).
+ */
 final class Writes {
     /** Store instructions, or {@code process_vm_writev}. */
     static final Rule STORE = Rule.observing(Rule.ALWAYS, Writes::write);
@@ -31,6 +34,7 @@ final class Writes {
 
     private Writes() {}
 
+    /** Whether ptrace may write the tags of a page. It may also force a write to a read-only private page. */
     static boolean pokeable(Memory memory, Call call) {
         Vma vma = memory.vma(call.mm(), call.va());
         return Reads.showsTags(vma) && (vma.has(Flag.WRITE) || !vma.shared() && !memory.hugetlb());
@@ -39,33 +43,34 @@ final class Writes {
     private static Memory write(Memory before, Call call, Observation seen) throws Violation {
         Memory memory = before;
         for (int i = 0; i < call.len(); i++) {
-            Range at = call.range().page(i);
+            Range pageRange = call.range().page(i);
             if (Faults.succeeded(memory, call, i, Flag.WRITE, seen)) {
-                Set<Value> writable = WriteProtection.writable(memory, memory.page(at));
+                Set<Value> writable = WriteProtection.writable(memory, memory.page(pageRange));
                 if (writable.isEmpty()) {
                     throw Violation.fault(call, i, Fault.NONE, Fault.SIGBUS);
                 }
-                memory = written(memory, at, writable, change(call, i));
+                memory = written(memory, pageRange, writable, change(call, i));
             }
         }
         return memory;
     }
 
     /** The state after a write to a page that had one of the given values. */
-    static Memory written(Memory memory, Range at, Set<Value> values, UnaryOperator<Content> change) {
-        Vma vma = memory.page(at).vma();
+    static Memory written(Memory memory, Range pageRange, Set<Value> values, UnaryOperator<Content> change) {
+        Vma vma = memory.page(pageRange).vma();
         if (vma.shared()) {
-            return memory.set(at, i -> new Page(vma, values)).writeFile(vma.offset(), 1, change);
+            return memory.set(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.contents(vma, value));
-        return memory.set(at, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
+        return memory.set(pageRange, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
     }
 
     /** What a call stores into its i-th page. */
     static UnaryOperator<Content> change(Call call, int i) {
+        // Direct I/O writes the whole page: the data in one granule, and zeros in the others.
         if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
             return content -> content.with(
-                    Field.DATA, 0, Content.GRANULES, at -> at == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
+                    Field.DATA, 0, Content.GRANULES, granule -> granule == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
         }
         boolean tags = call.type().takes(Arg.TAG);
         IntUnaryOperator value = granule -> call.written(i, granule);

@@ -14,7 +14,14 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What the runs of a litmus test have shown, on a design or a kernel. {@link LitmusVerdicts} judges it. */
+/**
+ * What the runs of a litmus test have shown, before {@link LitmusVerdicts} turns it into PASS, FAIL, SKIP or
+ * INCONCLUSIVE. There are three kinds: one unmet claim, a whole test on one design or kernel, and the joint table of
+ * several.
+ *
+ * <p>Results with equal <em>signatures</em> are counted as one failure. A result is <em>beyond the model</em> if it is
+ * inconclusive only because of a limit of pagetwin.
+ */
 public sealed interface LitmusEvidence {
     /** The name of the result in reports. */
     String test();
@@ -62,9 +69,10 @@ public sealed interface LitmusEvidence {
     }
 
     /**
-     * A test in which no run has a new failure.
+     * A whole test on one design or kernel, in which no run has failed a check.
      *
      * @param openClaims the result of each {@link OpenClaim}
+     * @param runs the number of runs in the table
      */
     record Outcomes(
             OutcomeTable<?> table, List<TestResult> openClaims, long runs, boolean interrupted, ModelLimits limits)
@@ -78,7 +86,7 @@ public sealed interface LitmusEvidence {
             return openClaims.stream().filter(TestResult::isNewFailure).findFirst();
         }
 
-        /** Why the test has no answer, though the model may be able to give one. */
+        /** Why the test is inconclusive for a reason other than a limit of the model. Empty if it is not. */
         Optional<String> obstacle() {
             if (interrupted) {
                 return Optional.of("interrupted");
@@ -89,7 +97,10 @@ public sealed interface LitmusEvidence {
             return firstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
         }
 
-        /** What pagetwin could not tell or run. */
+        /**
+         * Why a limit of pagetwin leaves the test inconclusive: a fact is unknown, or runs were left out. Otherwise
+         * empty.
+         */
         Optional<String> unknown() {
             return firstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.runsLeftOut));
         }
@@ -107,8 +118,8 @@ public sealed interface LitmusEvidence {
         }
 
         /**
-         * Whether the test is about a fact that the model lacks. If its claims hold, a {@code show} line does not
-         * change that.
+         * Whether the test is skipped because the model lacks a fact. It is not if it has claims and all of them hold,
+         * since the lacking fact is then only in a {@code show} line.
          */
         boolean asksOnlyForLackedFacts() {
             boolean claimsHold = openClaims.isEmpty()
@@ -116,6 +127,7 @@ public sealed interface LitmusEvidence {
             return !limits.lackedFacts.isEmpty() && !claimsHold;
         }
 
+        /** The message of a test that is neither failed nor inconclusive. */
         private String answer() {
             if (asksOnlyForLackedFacts()) {
                 return "the model lacks the fact " + String.join(", and ", limits.lackedFacts) + " here";
@@ -184,7 +196,7 @@ public sealed interface LitmusEvidence {
                     .orElse(detailed);
         }
 
-        /** An inconclusive column. One that only a limit of the model explains comes last. */
+        /** The result of an inconclusive column, preferably one that is not merely beyond the model. */
         Optional<TestResult> open() {
             return ofColumns.stream()
                     .filter(TestResult::isInconclusive)

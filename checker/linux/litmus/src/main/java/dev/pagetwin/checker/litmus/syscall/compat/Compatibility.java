@@ -21,9 +21,15 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A patch must not break user space: a call that works on the base must not raise a signal, return an error or read
- * other data or tags. That also holds for calls that no {@code Rule} defines. Nor may a call accept a tagged address
- * that the base refuses. This class and {@link MemoryFailure} have every exception.
+ * Checks that a patch does not break user space, by comparing a program's run on the patched kernel with its run on the
+ * unpatched base.
+ *
+ * <p>A call that works on the base must not raise a signal, return an error, or read other data or tags. That also
+ * holds for calls that the specification does not define. Nor may a call accept a tagged address that the base refuses.
+ *
+ * <p>Some differences are the kernel's free choice, such as whether a page of zeros is populated. This class and
+ * {@link MemoryFailure} list every such exception. In each {@link Mismatch} here, "found" is the patched kernel's
+ * value, and "allowed" is the base's.
  */
 public final class Compatibility {
     /** The calls that the kernel may decline because of any reference, lock or shortage. */
@@ -38,7 +44,10 @@ public final class Compatibility {
 
     private Compatibility() {}
 
-    /** The number of calls before the first whose outcome a race, SIGKILL, injected failure or memory limit decides. */
+    /**
+     * The number of calls at the start of a program that can be compared. From the first race, SIGKILL or injected
+     * failure on, two kernels may rightly differ. Under a memory limit, no call can be compared.
+     */
     public static int comparableCalls(Program program) {
         return (int) program.calls().stream()
                 .takeWhile(call -> !program.setup().has(Arg.LIMIT))
@@ -55,32 +64,30 @@ public final class Compatibility {
      */
     public static @Nullable Violation regression(Program program, List<Observation> base, List<Observation> patched) {
         int calls = Math.min(comparableCalls(program), Math.min(base.size(), patched.size()));
-        Violation first = inFirstDifference(program, base, patched, calls);
+        Violation first = judgeFirstDifference(program, base, patched, calls);
         return first != null ? first : MemoryFailure.silentRead(program, base, patched, calls);
     }
 
-    private static @Nullable Violation inFirstDifference(
-            Program program, List<Observation> base, List<Observation> patched, int calls) {
+    private static @Nullable Violation judgeFirstDifference(Program program, List<Observation> base, List<Observation> patched, int calls) {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
-            Mismatch difference =
-                    mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
-            if (difference != null && dropsRefusal(call, difference)) {
-                String refusal = difference.kind() == Kind.WRONG_RESULT
-                        ? " with " + Errno.text(difference.allowed().get(0))
-                        : "";
-                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
-                        .inCall(i);
+            Mismatch difference = mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
+            if (difference == null) {
+                continue;
             }
-            if (difference != null && !reportsPolicy(call, difference)) {
-                Program soFar = program.first(i + 1);
-                boolean allowed = difference.kind() == Kind.WRONG_RESULT
-                        ? allowsResult(soFar, call, difference)
-                        : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
-                return allowed || MemoryFailure.isReportedLoss(soFar, call, difference)
-                        ? null
-                        : new Violation(difference, message(call, difference)).inCall(i);
+            if (dropsRefusal(call, difference)) {
+                String refusal = difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(difference.allowed().get(0)) : "";
+                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal).inCall(i);
             }
+            if (reportsPolicy(call, difference)) {
+                continue;
+            }
+            Program soFar = program.first(i + 1);
+            boolean allowed = difference.kind() == Kind.WRONG_RESULT ? allowsResult(soFar, call, difference) : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
+            if (allowed || MemoryFailure.isReportedLoss(soFar, call, difference)) {
+                return null;
+            }
+            return new Violation(difference, message(call, difference)).inCall(i);
         }
         return null;
     }
@@ -119,12 +126,18 @@ public final class Compatibility {
                 && result.found() < result.allowed().get(0);
     }
 
-    /** Some walks return an error when they find no page, and which pages exist is the kernel's choice. */
+    /**
+     * Whether a call's result is not compared at all. lseek and numa_maps depend on which pages happen to be present.
+     */
     private static boolean mayReturnAnything(Call call) {
         return BEST_EFFORT.contains(call.type()) || call.is(Arg.WALK, "lseek") || call.is(Arg.WALK, "numa_maps");
     }
 
-    /** userfaultfd shows whether a page of zeros exists, and whether a folio can be split. */
+    /**
+     * Whether a different result is acceptable. It is if the base has failed, or if both have succeeded without a short
+     * read. A new error is acceptable only if it shows a free choice of the kernel, as userfaultfd shows whether a page
+     * of zeros exists, and whether a folio can be split.
+     */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
         if (result.allowed().get(0) < 0 || result.found() >= 0) {
             return !isShortRead(call, result);
@@ -148,16 +161,20 @@ public final class Compatibility {
         return errors.contains(Errno.text(result.found()));
     }
 
-    /** The rules decide for as long as they explain the program. */
-    private static boolean allowsAccess(Program program, List<Observation> seen, Observation.Access was, Mismatch now) {
-        if (was.fault() != Fault.NONE) {
+    /**
+     * Whether a different fault, data or tag in the program's last call is acceptable. It is if the access has failed
+     * on the base, or if the specification allows the patched kernel's whole run. Where the specification cannot judge
+     * the run, only {@link #dependsOnZeroPage} excuses the difference.
+     */
+    private static boolean allowsAccess(Program program, List<Observation> patched, Observation.Access onBase, Mismatch difference) {
+        if (onBase.fault() != Fault.NONE) {
             return true;
         }
-        // The specification has SIGBUS in place of a handler. So it can judge every value,
-        // except for faults and filled pages.
+        // The specification knows no userfault handler, and expects SIGBUS instead. With a handler it can still judge
+        // the values that were read, but not faults, nor the pages that the handler has filled.
         if (program.setup().has(Arg.HANDLER)) {
-            boolean zeroPage = dependsOnZeroPage(program, was, now);
-            if (zeroPage || now.kind() == Kind.WRONG_FAULT) {
+            boolean zeroPage = dependsOnZeroPage(program, onBase, difference);
+            if (zeroPage || difference.kind() == Kind.WRONG_FAULT) {
                 return zeroPage;
             }
         }
@@ -166,12 +183,13 @@ public final class Compatibility {
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
             if (step.predict(oracle.memory()) == null) {
-                return dependsOnZeroPage(program, was, now);
+                return dependsOnZeroPage(program, onBase, difference);
             }
             try {
-                oracle = oracle.after(step, List.of(seen.get(i)));
+                oracle = oracle.after(step, List.of(patched.get(i)));
             } catch (Violation violation) {
-                return i + 1 < program.calls().size() && dependsOnZeroPage(program, was, now);
+                boolean isEarlierCall = i + 1 < program.calls().size();
+                return isEarlierCall && dependsOnZeroPage(program, onBase, difference);
             }
         }
         return true;
@@ -181,23 +199,23 @@ public final class Compatibility {
      * Whether the difference is explained by one kernel having discarded a page, or having a page of zeros where the
      * other has none.
      */
-    private static boolean dependsOnZeroPage(Program program, Observation.Access was, Mismatch now) {
+    private static boolean dependsOnZeroPage(Program program, Observation.Access onBase, Mismatch difference) {
         Call last = program.calls().get(program.calls().size() - 1);
         if (!last.type().takes(Arg.VA)) {
             return false;
         }
-        Range page = last.range().page(now.page());
+        Range page = last.range().page(difference.page());
         boolean discardable =
-                reaches(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
-        if (now.kind() != Kind.WRONG_FAULT) {
-            List<Long> values = List.of(now.found(), now.allowed().get(0));
+                mayHaveAffected(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
+        if (difference.kind() != Kind.WRONG_FAULT) {
+            List<Long> values = List.of(difference.found(), difference.allowed().get(0));
             boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
             return discardable ? filled || values.contains(0L) : filled && values.contains(0L);
         }
         boolean mayBeMissing = discardable
-                || was.content().equals(Content.ZERO)
-                || reaches(program, page, call -> call.is(Arg.MODE, "minor"));
-        return switch (Fault.values()[(int) now.found()]) {
+                || onBase.content().equals(Content.ZERO)
+                || mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
+        return switch (Fault.values()[(int) difference.found()]) {
             case SIGBUS ->
                 mayBeMissing && mayUserfault(program, page) && !program.setup().has(Arg.HANDLER);
             case ERROR -> mayBeMissing && mayUserfault(program, page);
@@ -207,11 +225,14 @@ public final class Compatibility {
     }
 
     private static boolean mayUserfault(Program program, Range pages) {
-        return reaches(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
+        return mayHaveAffected(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
     }
 
-    /** Whether such a call was made on these pages in any process, or on pages that may have moved or grown there. */
-    static boolean reaches(Program program, Range pages, Predicate<Call> wanted) {
+    /**
+     * Whether a call that {@code wanted} accepts was made on these pages in any process, or on pages that may have
+     * moved or grown to there.
+     */
+    static boolean mayHaveAffected(Program program, Range pages, Predicate<Call> wanted) {
         BitSet reached = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {

@@ -32,18 +32,18 @@ final class MemoryFailure {
      * Whether the patched kernel differs only by reporting that a poisoned page is lost. The program ends with the
      * call.
      */
-    static boolean isReportedLoss(Program program, Call call, Mismatch now) {
-        boolean fault = now.kind() == Kind.WRONG_FAULT;
+    static boolean isReportedLoss(Program program, Call call, Mismatch difference) {
+        boolean fault = difference.kind() == Kind.WRONG_FAULT;
         boolean reported = fault
-                ? reportsLoss(Fault.values()[(int) now.found()])
-                : now.kind() == Kind.WRONG_RESULT
-                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(now.found()));
+                ? reportsLoss(Fault.values()[(int) difference.found()])
+                : difference.kind() == Kind.WRONG_RESULT
+                        && Set.of("EHWPOISON", "EFAULT", "EIO").contains(Errno.text(difference.found()));
         Range pages = new Range(call.mm(), call.va() + call.get(Arg.OFF), call.len());
-        return reported && isPoisoned(program, fault ? pages.page(now.page()) : pages);
+        return reported && isPoisoned(program, fault ? pages.page(difference.page()) : pages);
     }
 
     static boolean isPoisoned(Program program, Range pages) {
-        return Compatibility.reaches(program, pages, call -> call.type() == CallType.HWPOISON);
+        return Compatibility.mayHaveAffected(program, pages, call -> call.type() == CallType.HWPOISON);
     }
 
     /**
@@ -56,12 +56,12 @@ final class MemoryFailure {
             Program program, List<Observation> base, List<Observation> patched, int calls) {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
-            List<Access> was = base.get(i).pages();
-            List<Access> now = patched.get(i).pages();
-            for (int page = 0; page < Math.min(was.size(), now.size()); page++) {
-                Fault onBase = was.get(page).fault();
+            List<Access> basePages = base.get(i).pages();
+            List<Access> patchedPages = patched.get(i).pages();
+            for (int page = 0; page < Math.min(basePages.size(), patchedPages.size()); page++) {
+                Fault onBase = basePages.get(page).fault();
                 if (reportsLoss(onBase)
-                        && isCorrupt(now.get(page), call)
+                        && isCorrupt(patchedPages.get(page), call)
                         && isPoisoned(program.first(i), call.range().page(page))) {
                     Mismatch fault = new Mismatch(
                             Kind.WRONG_FAULT, page, 0, Fault.NONE.ordinal(), List.of((long) onBase.ordinal()));

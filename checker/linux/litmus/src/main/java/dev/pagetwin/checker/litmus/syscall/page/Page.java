@@ -3,10 +3,16 @@ package dev.pagetwin.checker.litmus.syscall.page;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** One page of a process: its VMA, and every value that it may have. */
+/**
+ * One virtual page of a process in the system call specification. Immutable.
+ *
+ * @param vma the attributes of the VMA at this page
+ * @param values every value that the page may have, since the kernel often has a choice
+ */
 public record Page(Vma vma, Set<Value> values) {
     public static final Page HOLE = fresh(Vma.HOLE);
 
+    /** A page that was just mapped. */
     public static Page fresh(Vma vma) {
         return new Page(vma, Set.of(Value.fresh(vma)));
     }
@@ -21,10 +27,12 @@ public record Page(Vma vma, Set<Value> values) {
         return new Page(vma.with(flag, on), values);
     }
 
+    /** This page with each possible value changed. */
     public Page map(UnaryOperator<Value> change) {
         return new Page(vma, Sets.map(values, change));
     }
 
+    /** This page with further possible values. */
     public Page or(Set<Value> others) {
         return new Page(vma, Sets.union(values, others));
     }
@@ -36,9 +44,9 @@ public record Page(Vma vma, Set<Value> values) {
         return marker ? fresh.or(Set.of(Value.fresh(vma).protect(true))) : fresh;
     }
 
-    /** The page without its userfaultfd registration, as after fork and mremap when their events were not requested. */
+    /** The page without its userfaultfd registration, as in a child after fork, or after mremap. */
     public Page unregistered() {
-        // Only a VMA that is in the mode for write protection has its PTE bits cleared for certain.
+        // The write protection is certain to be cleared only in a VMA with UFFD_WP. Elsewhere it may also stay.
         return with(Vma.Flag.UFFD_MISSING, false)
                 .with(Vma.Flag.UFFD_WP, false)
                 .with(Vma.Flag.UFFD_MINOR, false)

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.litmus.syscall.page;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One value that a page of a process may have.
+ * One value that a {@link Page} may have.
  *
- * @param anon the anonymous page, or null if it sees the file
- * @param lazyFree reclaim may discard it ({@code MADV_FREE})
- * @param writeProtected by userfaultfd
+ * @param anon the content of the process's own anonymous page, or null if the address shows the file's page
+ * @param lazyFree whether reclaim may discard the page ({@code MADV_FREE})
+ * @param writeProtected whether userfaultfd has write-protected the page
  */
 public record Value(@Nullable Content anon, boolean lazyFree, boolean writeProtected) {
     private static final Value ZERO = written(Content.ZERO);

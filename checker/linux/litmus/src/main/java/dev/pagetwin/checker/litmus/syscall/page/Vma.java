@@ -73,7 +73,10 @@ public record Vma(Backing backing, int offset, int flags) {
         return new Vma(backing, offset, on ? flags | bit : flags & ~bit);
     }
 
-    /** The attributes of a later page of the same VMA. */
+    /**
+     * The attributes of the page that lies {@code pages} further on in the same VMA, without the two flags that belong
+     * to a PTE.
+     */
     public Vma advanced(int pages) {
         return new Vma(backing, fileBacked() ? offset + pages : 0, flags)
                 .with(Flag.GUARD, false)
