@@ -4,7 +4,9 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 
 /**
- * Observes page frame, page table and cache events within an operation, in the order that other CPUs could see them.
+ * Observes what happens to frames, page tables, TLBs and caches within a step, in the order that other CPUs could see
+ * it. The checker's monitors implement this interface, to find bugs that the state after the step does not show, such
+ * as a missing TLB flush.
  */
 public interface HardwareListener {
     /** The frame was allocated; its tag memory is stale. */
@@ -57,16 +59,16 @@ public interface HardwareListener {
      */
     default void flushed(int mm, @VpnNo int first, @VpnNo int last, boolean devices) {}
 
-    /** The same in the TLBs of this CPU and of devices only. */
+    /** Like {@link #flushed}, but only in the TLBs of this CPU and of devices. */
     default void flushedLocally(int mm, @VpnNo int first, @VpnNo int last) {}
 
     /**
-     * Hardware set the access flag of a PTE, and perhaps its dirty state, for another CPU. {@code now} is the new
+     * Hardware has marked a PTE young, and dirty if {@code dirty}, for an access of another CPU. {@code now} is the new
      * value.
      */
     default void marked(int mm, @VpnNo int va, boolean dirty, long now) {}
 
-    /** A PTE had this value while a lockless reader was in its block. */
+    /** A PTE had this value at some time while a lockless reader was reading its contpte block. */
     default void held(@VpnNo int va, long pte) {}
 
     /** A lockless reader returned this PTE. */

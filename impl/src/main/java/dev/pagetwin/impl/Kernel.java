@@ -28,13 +28,16 @@ public final class Kernel extends KernelPaths {
     /** A PFN or slot argument that makes the allocation fail. */
     public static final int NONE = -1;
 
+    /** The most tag bytes, and the most PTEs, that a snapshot may hold. */
     private static final int MAX_SAVED = 1 << 26;
 
     private final KernelView view;
     private final RepCheck repCheck;
     private final Snapshot.Writer writer = new Snapshot.Writer();
 
+    /** Whether no code path is replaced, so that {@link Bulk} may use its fast paths. */
     private final boolean referencePaths;
+
     private @MonotonicNonNull Bulk bulk;
 
     /** A kernel with the reference code paths. */
@@ -158,10 +161,10 @@ public final class Kernel extends KernelPaths {
      * and 2^26 PTEs. Snapshots are dense, so larger ones would be too slow.
      */
     public boolean canSnapshot() {
-        Geometry g = core.geometry;
+        Geometry geometry = core.geometry;
         return core.designState.canSave()
-                && (long) g.frames() * g.tagBytes() <= MAX_SAVED
-                && (long) g.mms() * g.vas() <= MAX_SAVED;
+                && (long) geometry.frames() * geometry.tagBytes() <= MAX_SAVED
+                && (long) geometry.mms() * geometry.vas() <= MAX_SAVED;
     }
 
     /**
@@ -195,6 +198,7 @@ public final class Kernel extends KernelPaths {
         return snapshot(snapshot) == snapshot;
     }
 
+    /** Writes the whole state to {@link #writer}. */
     private void save() {
         if (core.designState.canSave() && !canSnapshot()) {
             throw new UnsupportedOperationException("the kernel is too large for a snapshot");

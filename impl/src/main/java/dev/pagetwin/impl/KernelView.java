@@ -18,6 +18,8 @@ import java.util.function.Consumer;
 /**
  * A live, read-only view of a kernel's raw counters and flags, even if inconsistent. Indices must lie within the
  * {@link Geometry}. A getter for a PTE, call or folio is valid only if one of the matching kind exists.
+ *
+ * <p>The checker reads the implementation's state through this class, to compare it with the specification's.
  */
 public final class KernelView {
     private final Core k;

@@ -4,7 +4,10 @@ import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Rejection;
 import java.util.Locale;
 
-/** The result of an operation, packed in a {@code long} to avoid allocation. */
+/**
+ * The result of a step, packed in a {@code long} to avoid allocation. The high 32 bits give the kind: OK, a value,
+ * rejected or failed. The low 32 bits hold the value, or the ordinal of the {@link Rejection} or {@link Errno}.
+ */
 public final class ResultCode {
     /** Success without a value. */
     public static final long OK = 0;

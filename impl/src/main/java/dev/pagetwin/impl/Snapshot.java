@@ -6,10 +6,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The exact state of a kernel and its arch hooks, including stale tag memory and all saved tags. Immutable; equal
  * states give equal snapshots.
+ *
+ * <p>A snapshot is an array of longs, called <em>words</em>. Each part of the kernel writes its values to a
+ * {@link Writer}, and later reads them from a {@link Reader} in the same order. A long takes a word of its own. Bytes,
+ * and ints that fit in a byte, are packed eight to a word.
  */
 public final class Snapshot {
     /** Marks an int that does not fit in a byte. The int follows as a word. */
-    private static final byte WIDE = Byte.MIN_VALUE;
+    private static final byte WIDE_INT = Byte.MIN_VALUE;
 
     private final long[] words;
 
@@ -48,11 +52,14 @@ public final class Snapshot {
      */
     public static final class Writer {
         private long[] words = new long[32];
+
+        /** The number of words in use. */
         private int count;
 
         /** The index of the word that takes the next byte. */
-        private int shared;
+        private int byteWordIndex;
 
+        /** The position of the next byte in its word, in bits. {@code Long.SIZE} means that a new word must begin. */
         private int shift = Long.SIZE;
 
         public void put(long[] part) {
@@ -74,24 +81,24 @@ public final class Snapshot {
         }
 
         public void putInt(int value) {
-            if (value > WIDE && value <= Byte.MAX_VALUE) {
+            if (value > WIDE_INT && value <= Byte.MAX_VALUE) {
                 putByte((byte) value);
             } else {
-                putByte(WIDE);
+                putByte(WIDE_INT);
                 putLong(value);
             }
         }
 
         public void putByte(byte value) {
             if (shift == Long.SIZE) {
-                beginSharedWord();
+                beginByteWord();
             }
-            words[shared] |= (value & 0xffL) << shift;
+            words[byteWordIndex] |= (value & 0xffL) << shift;
             shift += Byte.SIZE;
         }
 
-        private void beginSharedWord() {
-            shared = count;
+        private void beginByteWord() {
+            byteWordIndex = count;
             shift = 0;
             putLong(0);
         }
@@ -128,8 +135,14 @@ public final class Snapshot {
     /** Reads a snapshot's values in the order they were written. */
     public static final class Reader {
         private final long[] words;
+
+        /** The index of the next unread word. */
         private int next;
-        private long shared;
+
+        /** The word from which bytes are being read. */
+        private long byteWord;
+
+        /** The position of the next byte in {@link #byteWord}, in bits. {@code Long.SIZE} means that it is used up. */
         private int shift = Long.SIZE;
 
         public Reader(Snapshot from) {
@@ -156,15 +169,15 @@ public final class Snapshot {
 
         public int getInt() {
             byte value = getByte();
-            return value == WIDE ? (int) words[next++] : value;
+            return value == WIDE_INT ? (int) words[next++] : value;
         }
 
         public byte getByte() {
             if (shift == Long.SIZE) {
-                shared = words[next++];
+                byteWord = words[next++];
                 shift = 0;
             }
-            byte value = (byte) (shared >>> shift);
+            byte value = (byte) (byteWord >>> shift);
             shift += Byte.SIZE;
             return value;
         }

@@ -13,25 +13,29 @@ public final class SparseIntArray {
 
     private static final int UNKNOWN = -1;
 
-    private final int usual;
+    private final int defaultValue;
     private final int length;
     private final boolean sparse;
+
+    /** All elements, in the dense form. Empty in the sparse form. */
     private final int[] dense;
+
+    /** The non-default elements by index, in the sparse form. */
     private final IntIntHashMap map = new IntIntHashMap();
 
     /** The number of non-default values, or {@code UNKNOWN} if they need recounting. */
-    private int others;
+    private int nonDefaults;
 
-    public SparseIntArray(int length, int usual) {
-        this(length, usual, length > DENSE);
+    public SparseIntArray(int length, int defaultValue) {
+        this(length, defaultValue, length > DENSE);
     }
 
-    SparseIntArray(int length, int usual, boolean sparse) {
-        this.usual = usual;
+    SparseIntArray(int length, int defaultValue, boolean sparse) {
+        this.defaultValue = defaultValue;
         this.length = length;
         this.sparse = sparse;
         dense = new int[sparse ? 0 : length];
-        Arrays.fill(dense, usual);
+        Arrays.fill(dense, defaultValue);
     }
 
     public int length() {
@@ -42,67 +46,69 @@ public final class SparseIntArray {
         if (!sparse) {
             return dense[i];
         }
-        return others == 0 ? usual : map.getIfAbsent(i, usual);
+        return nonDefaults == 0 ? defaultValue : map.getIfAbsent(i, defaultValue);
     }
 
     public void set(int i, int value) {
         if (!sparse) {
-            int was = dense[i];
+            int oldValue = dense[i];
             dense[i] = value;
-            if (was != value && others != UNKNOWN) {
-                others += (value == usual ? 0 : 1) - (was == usual ? 0 : 1);
+            if (oldValue != value && nonDefaults != UNKNOWN) {
+                nonDefaults += (value == defaultValue ? 0 : 1) - (oldValue == defaultValue ? 0 : 1);
             }
-        } else if (value != usual) {
+        } else if (value != defaultValue) {
             map.put(i, value);
-            others = map.size();
-        } else if (others != 0) {
+            nonDefaults = map.size();
+        } else if (nonDefaults != 0) {
             map.removeKey(i);
-            others = map.size();
+            nonDefaults = map.size();
         }
     }
 
     /** Whether every element has the default value. */
     public boolean none() {
-        if (others == UNKNOWN) {
-            others = count(0, length);
+        if (nonDefaults == UNKNOWN) {
+            nonDefaults = countNonDefaults(0, length);
         }
-        return others == 0;
+        return nonDefaults == 0;
     }
 
     /** Counts the non-default values in a range. */
-    private int count(int from, int count) {
+    private int countNonDefaults(int from, int count) {
         int n = 0;
         for (int i = from; i < from + count; i++) {
-            n += dense[i] == usual ? 0 : 1;
+            n += dense[i] == defaultValue ? 0 : 1;
         }
         return n;
     }
 
     /** Resets a range to the default value. */
     public void clear(int from, int count) {
-        if (others == 0) {
+        if (nonDefaults == 0) {
             return;
         }
         if (!sparse) {
-            others -= others == UNKNOWN ? 0 : count(from, count);
-            Arrays.fill(dense, from, from + count, usual);
+            if (nonDefaults != UNKNOWN) {
+                nonDefaults -= countNonDefaults(from, count);
+            }
+            Arrays.fill(dense, from, from + count, defaultValue);
         } else {
             for (int i : map.keySet().toArray()) {
                 if (i >= from && i - from < count) {
                     map.removeKey(i);
                 }
             }
-            others = map.size();
+            nonDefaults = map.size();
         }
     }
 
-    /** Copies {@code count} elements within the array. */
+    /** Copies {@code count} elements within the array. The two ranges must not overlap. */
     public void copy(int from, int to, int count) {
-        if (others == 0) {
+        if (nonDefaults == 0) {
             return;
         }
         if (!sparse) {
-            others = UNKNOWN;
+            nonDefaults = UNKNOWN;
             System.arraycopy(dense, from, dense, to, count);
             return;
         }
@@ -112,11 +118,12 @@ public final class SparseIntArray {
                 map.put(i - from + to, map.get(i));
             }
         }
-        others = map.size();
+        nonDefaults = map.size();
     }
 
     // ---- snapshots
 
+    /** Writes 0 if all elements have the default value. Otherwise writes 1, and then every element. */
     public void save(Snapshot.Writer out) {
         boolean empty = none();
         out.putInt(empty ? 0 : 1);

@@ -19,38 +19,45 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Runs system calls to completion, without interleaving. Each method is equivalent to the sequence of
- * {@link KernelPaths} steps in its javadoc. A rejected or failed step ends the call and gives its result.
+ * Runs whole system calls, without letting other threads run in between. Each public operation is equivalent to the
+ * sequence of {@link KernelPaths} steps that its javadoc lists. A rejected or failed step ends the call, and its result
+ * is the call's.
  *
- * <p>Common cases use the batched fast paths of {@link PteRuns}; the rest fall back to single steps. {@code BulkTest}
- * checks that both reach the same state. A cursor replaces rescanning the range, since nothing can repopulate it
- * meanwhile. Allocates nothing except saved tags.
+ * <p>Each operation loops over its range. It first offers the next PTEs to a fast path (see {@link PteRuns}), which
+ * returns how many it has handled. If that is 0, it takes a single step. {@code BulkTest} checks that both ways reach
+ * the same state. Nothing is allocated here except saved tags.
  */
 public final class Bulk {
+    /** The single steps, for whatever the fast paths do not handle. */
     private final KernelPaths steps;
+
     private final Core k;
     private final MapRuns mapRuns;
     private final ChangeRuns changeRuns;
     private final ZapRuns zapRuns;
     private final SwapOutRuns swapOutRuns;
     private final SwapInRuns swapInRuns;
-    private final boolean reference;
-    private final byte[] packed;
 
-    /** The next frame or slot to try allocating. */
+    /** Whether no code path is replaced and tag storage is not dynamic. The fast paths imitate only that kernel. */
+    private final boolean hasReferencePaths;
+
+    /** Scratch space for the tags of one page. */
+    private final byte[] packedTags;
+
+    /** The next frame or slot to try. A call allocates either frames or slots, in ascending order. */
     private int cursor;
 
     public Bulk(KernelPaths steps, Core k, boolean referencePaths) {
         this.steps = steps;
         this.k = k;
-        reference = referencePaths && !k.storage.isDynamic();
-        Set<Guarantee> design = Guarantee.of(k.arch);
-        zapRuns = new ZapRuns(k, design);
-        mapRuns = new MapRuns(k, design);
-        changeRuns = new ChangeRuns(k, design);
-        swapOutRuns = new SwapOutRuns(k, design, zapRuns);
-        swapInRuns = new SwapInRuns(k, design);
-        packed = new byte[k.geometry.tagBytes()];
+        hasReferencePaths = referencePaths && !k.storage.isDynamic();
+        Set<Guarantee> guarantees = Guarantee.of(k.arch);
+        zapRuns = new ZapRuns(k, guarantees);
+        mapRuns = new MapRuns(k, guarantees);
+        changeRuns = new ChangeRuns(k, guarantees);
+        swapOutRuns = new SwapOutRuns(k, guarantees, zapRuns);
+        swapInRuns = new SwapInRuns(k, guarantees);
+        packedTags = new byte[k.geometry.tagBytes()];
     }
 
     /** The number of PTEs processed so far by the fast loops, which skip the arch hooks. */
@@ -67,45 +74,46 @@ public final class Bulk {
                 + swapInRuns.batchedPtes(loop);
     }
 
-    /** Whether the batched fast paths may be used. */
+    /** Whether the fast paths may be used. They report nothing to a hardware listener. */
     private boolean canBatch() {
-        return reference && !k.frames.hasListener();
+        return hasReferencePaths && !k.frames.hasListener();
     }
 
     // ---- system calls
 
     /** {@code fork}, then {@code fork.copy-pte} until all PTEs are copied. */
     public long fork(int mm, int child) {
-        long answer = steps.fork.fork(mm, child);
+        long result = steps.fork.fork(mm, child);
         boolean batching = canBatch();
-        while (answer == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
+        while (result == ResultCode.OK && k.calls.is(mm, CallKind.FORKING)) {
             @VpnNo int va = k.calls.va(mm);
-            int n = batching ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
-            if (n == 0) {
-                answer = steps.fork.copyPte(mm, /* dupFails= */ false);
+            int handled = batching ? mapRuns.fork(mm, child, va, k.geometry.vas() - va) : 0;
+            if (handled == 0) {
+                result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
-                steps.fork.proceed(mm, child, va + n);
+                steps.fork.proceed(mm, child, va + handled);
             }
         }
-        return answer;
+        return result;
     }
 
     /** {@code exit}, then {@code zap} until the address space is gone. */
     public long exit(int mm) {
-        long answer = steps.exit.exit(mm);
-        return answer == ResultCode.OK ? zap(mm) : answer;
+        long result = steps.exit.exit(mm);
+        return result == ResultCode.OK ? finishZapping(mm) : result;
     }
 
     /** {@code munmap}, then {@code zap} until the range is empty. */
     public long munmap(int mm, @VpnNo int va, int len) {
-        long answer = steps.munmap.munmap(mm, va, len);
-        return answer == ResultCode.OK ? zap(mm) : answer;
+        long result = steps.munmap.munmap(mm, va, len);
+        return result == ResultCode.OK ? finishZapping(mm) : result;
     }
 
-    private long zap(int mm) {
+    /** Runs the zap that is in progress, if there is one, to its end. */
+    private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
             if (canBatch()) {
-                zap(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
+                zapRange(mm, k.calls.va(mm), k.calls.last(mm), k.calls.reason(mm));
                 k.zap.finishIfDone(mm);
             }
             while (k.calls.is(mm, CallKind.ZAPPING)) {
@@ -115,15 +123,16 @@ public final class Bulk {
         return ResultCode.OK;
     }
 
-    private void zap(int mm, int first, int last, ZapReason reason) {
+    /** Zaps all PTEs from {@code first} to {@code last}, a run at a time where possible. The range may be empty. */
+    private void zapRange(int mm, int first, int last, ZapReason reason) {
         @VpnNo int va = first > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, first, last);
         while (va != Ids.NO_VPN) {
-            int n = zapRuns.zap(mm, va, last - va + 1);
-            if (n == 0) {
+            int handled = zapRuns.zap(mm, va, last - va + 1);
+            if (handled == 0) {
                 k.zap.zapPteOrPmd(mm, va, reason);
-                n = 1;
+                handled = 1;
             }
-            va = va + n > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, va + n, last);
+            va = va + handled > last ? Ids.NO_VPN : k.mms.firstPopulated(mm, va + handled, last);
         }
     }
 
@@ -132,28 +141,29 @@ public final class Bulk {
      * {@code mprotect.clear-tags} where a page has no tags yet.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
-        long answer = steps.mprotect.mprotect(mm, va, len, prot, mte);
+        long result = steps.mprotect.mprotect(mm, va, len, prot, mte);
         boolean batching = canBatch();
-        while (answer == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
+        while (result == ResultCode.OK && k.calls.is(mm, CallKind.PROTECTING)) {
             @VpnNo int at = k.calls.va(mm);
             @VpnNo int last = k.calls.last(mm);
-            int n = batching ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
-            if (n == 0) {
-                answer = mprotectPte(mm);
+            int handled = batching ? changeRuns.protect(steps.mprotect, mm, at, last - at + 1) : 0;
+            if (handled == 0) {
+                result = mprotectPte(mm);
             } else {
-                steps.mprotect.proceed(mm, at + n, last);
+                steps.mprotect.proceed(mm, at + handled, last);
             }
         }
-        return answer;
+        return result;
     }
 
+    /** Changes the next PTE by single steps, and clears its page's tags first if that is required. */
     private long mprotectPte(int mm) {
-        long answer = steps.mprotect.changePte(mm);
-        if (ResultCode.isRejected(answer) && ResultCode.rejection(answer) == Rejection.TAGS_NOT_CLEARED) {
-            answer = steps.mprotect.clearTags(mm);
-            return answer == ResultCode.OK ? steps.mprotect.changePte(mm) : answer;
+        long result = steps.mprotect.changePte(mm);
+        if (ResultCode.isRejected(result) && ResultCode.rejection(result) == Rejection.TAGS_NOT_CLEARED) {
+            result = steps.mprotect.clearTags(mm);
+            return result == ResultCode.OK ? steps.mprotect.changePte(mm) : result;
         }
-        return answer;
+        return result;
     }
 
     /**
@@ -161,39 +171,39 @@ public final class Bulk {
      * {@code mremap.move-pte} until all PTEs have moved. Shrinking in place uses {@code zap} instead.
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
-        long answer = steps.mremap.mremap(mm, va, len, size, to);
-        if (answer != ResultCode.OK || !k.calls.is(mm, CallKind.MOVING)) {
-            return answer == ResultCode.OK ? zap(mm) : answer;
+        long result = steps.mremap.mremap(mm, va, len, size, to);
+        if (result != ResultCode.OK || !k.calls.is(mm, CallKind.MOVING)) {
+            return result == ResultCode.OK ? finishZapping(mm) : result;
         }
         boolean batching = canBatch();
         if (batching && k.calls.next(mm) == Ids.NO_VPN) {
-            clear(mm, va, len, size, to);
+            zapDestinationAndTail(mm, va, len, size, to);
             steps.mremap.startIfClear(mm);
         }
-        while (answer == ResultCode.OK && k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN) {
-            answer = steps.mremap.clear(mm);
+        while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN) {
+            result = steps.mremap.clear(mm);
         }
         @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
-        while (answer == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
+        while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING)) {
             @VpnNo int at = k.calls.next(mm);
-            int n = batching ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
-            if (n == 0) {
-                answer = steps.mremap.movePte(mm, /* tableFails= */ false);
+            int handled = batching ? changeRuns.move(mm, at, Ids.vpn(to + at - va), last - at + 1) : 0;
+            if (handled == 0) {
+                result = steps.mremap.movePte(mm, /* tableFails= */ false);
             } else {
-                steps.mremap.proceed(mm, at + n);
+                steps.mremap.proceed(mm, at + handled);
             }
         }
-        return answer;
+        return result;
     }
 
     /** Zaps mremap's destination and truncated tail, in address order. */
-    private void clear(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
+    private void zapDestinationAndTail(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         if (to < va) {
-            zap(mm, to, to + size - 1, ZapReason.MUNMAP);
+            zapRange(mm, to, to + size - 1, ZapReason.MUNMAP);
         }
-        zap(mm, va + size, va + len - 1, ZapReason.MUNMAP);
+        zapRange(mm, va + size, va + len - 1, ZapReason.MUNMAP);
         if (to > va) {
-            zap(mm, to, to + size - 1, ZapReason.MUNMAP);
+            zapRange(mm, to, to + size - 1, ZapReason.MUNMAP);
         }
     }
 
@@ -210,27 +220,27 @@ public final class Bulk {
         while (i < len) {
             @VpnNo int at = Ids.vpn(va + i);
             @PfnNo int page = Ids.pfn(firstPage + i);
-            long answer = steps.fault.fault(mm, at, /* write= */ true, page);
-            if (answer == ResultCode.OK) {
-                answer = steps.store.store(mm, at, value);
+            long result = steps.fault.fault(mm, at, /* write= */ true, page);
+            if (result == ResultCode.OK) {
+                result = steps.store.store(mm, at, value);
             }
-            if (answer != ResultCode.OK) {
-                return answer;
+            if (result != ResultCode.OK) {
+                return result;
             }
             i++;
 
-            i += batching ? populateLike(mm, at, page, len - i, value) : 0;
+            i += batching ? populateFollowing(mm, at, page, len - i, value) : 0;
         }
         return ResultCode.OK;
     }
 
     /** Populates the pages after {@code va} while their VMA flags match. Returns their number. */
-    private int populateLike(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
+    private int populateFollowing(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
         int done = 0;
-        int n = 1;
-        while (n > 0 && done < max && k.mms.vma(mm, Ids.vpn(va + 1 + done)) == k.mms.vma(mm, va)) {
-            n = mapRuns.populate(mm, Ids.vpn(va + 1 + done), max - done, Ids.pfn(page + 1 + done), value);
-            done += n;
+        int handled = 1;
+        while (handled > 0 && done < max && k.mms.vma(mm, Ids.vpn(va + 1 + done)) == k.mms.vma(mm, va)) {
+            handled = mapRuns.populate(mm, Ids.vpn(va + 1 + done), max - done, Ids.pfn(page + 1 + done), value);
+            done += handled;
         }
         return done;
     }
@@ -244,18 +254,19 @@ public final class Bulk {
         boolean batching = canBatch();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
-            long answer = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
-            for (int granule = 1; granule < granules && answer == ResultCode.OK && !batching; granule++) {
-                answer = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
+            long result = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
+            for (int granule = 1; granule < granules && result == ResultCode.OK && !batching; granule++) {
+                result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
             }
-            if (answer != ResultCode.OK) {
-                return answer;
+            if (result != ResultCode.OK) {
+                return result;
             }
             if (batching) {
+                // The first store has checked the access and dirtied the PTE. Write all tags of the page at once.
                 for (int granule = 0; granule < granules; granule++) {
-                    NibbleTags.set(packed, 0, granule, pattern.tag(i, granule));
+                    NibbleTags.set(packedTags, 0, granule, pattern.tag(i, granule));
                 }
-                k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, at)), packed);
+                k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, at)), packedTags);
             }
         }
         return ResultCode.OK;
@@ -264,11 +275,18 @@ public final class Bulk {
     // ---- swap
 
     /**
-     * For each order-0 page mapped in the range: {@code reclaim.add-to-swap} to the next free slot from
-     * {@code firstSlot}, or {@code reclaim.isolate} if it is in the swap cache; {@code reclaim.unmap}; and if it has no
-     * other mapping, {@code reclaim.writeback} if it is dirty, {@code reclaim.end-writeback} and
-     * {@code reclaim.isolate} if the device is asynchronous, and {@code reclaim.drop}. If a step is rejected or fails,
-     * or other mappings remain, the page is skipped with {@code reclaim.putback}.
+     * Swaps out each order-0 page that is mapped in the range:
+     *
+     * <ol>
+     *   <li>{@code reclaim.add-to-swap} to the next free slot from {@code firstSlot}, or {@code reclaim.isolate} if the
+     *       page is in the swap cache.
+     *   <li>{@code reclaim.unmap}.
+     *   <li>{@code reclaim.writeback} if the page is dirty. On an asynchronous device, {@code reclaim.end-writeback}
+     *       and {@code reclaim.isolate} follow.
+     *   <li>{@code reclaim.drop}.
+     * </ol>
+     *
+     * <p>If a step is rejected or fails, or the page has other mappings, it is skipped with {@code reclaim.putback}.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
         if (va + len > k.geometry.vas()) {
@@ -276,31 +294,31 @@ public final class Bulk {
         }
         cursor = firstSlot;
         int last = va + len - 1;
-        int n;
-        for (@VpnNo int at = k.mms.firstWithPage(mm, va, last);
-                at != Ids.NO_VPN;
-                at = at + n > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, at + n, last)) {
-            n = swapOutRun(mm, at, last - at + 1);
-            if (n > 0) {
-                continue;
+        @VpnNo int at = k.mms.firstWithPage(mm, va, last);
+        while (at != Ids.NO_VPN) {
+            int handled = swapOutRun(mm, at, last - at + 1);
+            if (handled == 0) {
+                long pte = k.mms.pte(mm, at);
+                if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
+                    swapOutPage(mm, at, PteCodec.pfn(pte));
+                }
+                handled = 1;
             }
-            n = 1;
-            long pte = k.mms.pte(mm, at);
-            if (PteCodec.isPresent(pte) && !k.frames.large(PteCodec.pfn(pte))) {
-                swapOut(mm, at, PteCodec.pfn(pte));
-            }
+            at = at + handled > last ? Ids.NO_VPN : k.mms.firstWithPage(mm, at + handled, last);
         }
         return ResultCode.OK;
     }
 
+    /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
     private int swapOutRun(int mm, @VpnNo int va, int max) {
         @SlotNo int slot = canBatch() ? nextSlot() : Ids.NO_SLOT;
-        int n = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, max, slot);
-        cursor += n;
-        return n;
+        int handled = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, max, slot);
+        cursor += handled;
+        return handled;
     }
 
-    private void swapOut(int mm, @VpnNo int va, @PfnNo int pfn) {
+    /** Swaps out one page: by its fast path if possible, otherwise by the steps that {@link #swapOut} lists. */
+    private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextSlot();
         if (slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
             return;
@@ -309,22 +327,23 @@ public final class Bulk {
         if (isolated != ResultCode.OK) {
             return;
         }
-        boolean unmapped = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
+        boolean canDrop = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
                 && k.frames.mapcount(pfn) == 0;
-        if (unmapped && k.frames.dirty(pfn)) {
-            unmapped = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.isFree(pfn);
-            if (unmapped && k.frames.writeback(pfn)) {
+        if (canDrop && k.frames.dirty(pfn)) {
+            canDrop = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.isFree(pfn);
+            if (canDrop && k.frames.writeback(pfn)) {
                 steps.reclaim.endWriteback(pfn);
-                unmapped = steps.reclaim.isolate(pfn) == ResultCode.OK;
+                canDrop = steps.reclaim.isolate(pfn) == ResultCode.OK;
             }
         }
-        if (unmapped) {
+        if (canDrop) {
             steps.reclaim.drop(pfn, /* busy= */ false);
         } else {
             steps.reclaim.putback(pfn);
         }
     }
 
+    /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
     private @SlotNo int nextSlot() {
         while (cursor < k.geometry.slots() && !k.swap.isFree(Ids.slot(cursor))) {
             cursor++;
@@ -332,6 +351,7 @@ public final class Bulk {
         return cursor < k.geometry.slots() ? Ids.slot(cursor) : Ids.NO_SLOT;
     }
 
+    /** Advances the cursor to a free frame and returns it, or {@link Ids#NO_PFN} if none is left. */
     private @PfnNo int nextFrame() {
         while (cursor < k.geometry.frames() && !k.frames.isFree(Ids.pfn(cursor))) {
             cursor++;
@@ -350,45 +370,53 @@ public final class Bulk {
         }
         cursor = firstPage;
         int last = va + len - 1;
-        int n;
-        for (@VpnNo int at = k.mms.firstSwapped(mm, va, last);
-                at != Ids.NO_VPN;
-                at = at + n > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + n, last)) {
-            n = swapInRun(mm, at, last - at + 1, /* fault= */ true);
-            if (n > 0) {
-                continue;
+        @VpnNo int at = k.mms.firstSwapped(mm, va, last);
+        while (at != Ids.NO_VPN) {
+            int handled = swapInRun(mm, at, last - at + 1, /* fault= */ true);
+            if (handled == 0) {
+                long result = swapInPage(mm, at);
+                if (result != ResultCode.OK) {
+                    return result;
+                }
+                handled = 1;
             }
-            n = 1;
-            @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            if (canBatch() && swapInRuns.faultCanRead(mm, at, slot) && nextFrame() != Ids.NO_PFN) {
-                swapInRuns.swapIn(mm, at, slot, nextFrame(), /* fault= */ true);
-                continue;
-            }
-            long answer = steps.swapIn.lookup(mm, at);
-            if (answer == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
-                answer = steps.swapIn.read(mm, nextFrame(), /* bypass= */ false);
-            }
-            if (answer == ResultCode.OK) {
-                answer = steps.swapIn.map(mm);
-            }
-            if (answer != ResultCode.OK) {
-                return answer;
-            }
-            freeSwap(slot);
+            at = at + handled > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + handled, last);
         }
         return ResultCode.OK;
     }
 
-    private int swapInRun(int mm, @VpnNo int va, int max, boolean fault) {
-        @PfnNo int frame = canBatch() ? nextFrame() : Ids.NO_PFN;
-        int n = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, max, frame, fault);
-        if (n != 0) {
-            cursor = swapInRuns.lastFrame();
+    /** Swaps in one page: by its fast path if possible, otherwise by the steps that {@link #swapIn} lists. */
+    private long swapInPage(int mm, @VpnNo int va) {
+        @SlotNo int slot = k.swap.slot(k.mms.pte(mm, va));
+        if (canBatch() && swapInRuns.faultCanRead(mm, va, slot) && nextFrame() != Ids.NO_PFN) {
+            swapInRuns.swapIn(mm, va, slot, nextFrame(), /* fault= */ true);
+            return ResultCode.OK;
         }
-        return n;
+        long result = steps.swapIn.lookup(mm, va);
+        if (result == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
+            result = steps.swapIn.read(mm, nextFrame(), /* bypass= */ false);
+        }
+        if (result == ResultCode.OK) {
+            result = steps.swapIn.map(mm);
+        }
+        if (result == ResultCode.OK) {
+            freeSwapIfUnused(slot);
+        }
+        return result;
     }
 
-    private void freeSwap(@SlotNo int slot) {
+    /** Offers the swap entries from {@code va} to the fast path. Returns how many it has swapped in. */
+    private int swapInRun(int mm, @VpnNo int va, int max, boolean fault) {
+        @PfnNo int frame = canBatch() ? nextFrame() : Ids.NO_PFN;
+        int handled = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, max, frame, fault);
+        if (handled != 0) {
+            cursor = swapInRuns.lastFrame();
+        }
+        return handled;
+    }
+
+    /** Removes the slot's page from the swap cache if no swap entry refers to the slot. */
+    private void freeSwapIfUnused(@SlotNo int slot) {
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (cached != Ids.NO_PFN && k.swap.count(slot) == 0) {
             steps.freeSwap.freeSwap(cached);
@@ -396,20 +424,26 @@ public final class Bulk {
     }
 
     /**
-     * {@code swapoff}; for each address space, each swap entry of the swap device: {@code readahead} into the next free
-     * frame from {@code firstPage}, if the page is not in the swap cache, {@code unuse}, and {@code free-swap} if the
-     * swap count is 0; likewise for the shmem file, with {@code shmem.unuse}; then {@code free-swap} for the remaining
-     * swap cache. Rejected steps are skipped. Returns the result of {@code swapoff.finish}. Walks the page tables once,
-     * in time linear in the number of swap entries.
+     * Turns a swap device off, in time linear in the number of swap entries. Rejected steps are skipped.
+     *
+     * <ol>
+     *   <li>{@code swapoff}.
+     *   <li>For each swap entry of the device in each address space: {@code readahead} into the next free frame from
+     *       {@code firstPage}, unless the page is in the swap cache; {@code unuse}; and {@code free-swap} if the swap
+     *       count is 0.
+     *   <li>For each such entry in the shmem file: {@code readahead} likewise, and {@code shmem.unuse}.
+     *   <li>{@code free-swap} for what remains in the swap cache.
+     *   <li>{@code swapoff.finish}, whose result is returned.
+     * </ol>
      */
     public long swapoff(int device, @PfnNo int firstPage) {
-        long answer = steps.swapoff.swapoff(device);
-        if (answer != ResultCode.OK) {
-            return answer;
+        long result = steps.swapoff.swapoff(device);
+        if (result != ResultCode.OK) {
+            return result;
         }
         cursor = firstPage;
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
-            unuse(mm, device);
+            unuseMm(mm, device);
         }
         for (int off = 0; off < k.geometry.offsets(); off++) {
             @SlotNo int slot = k.cache.slot(off);
@@ -420,40 +454,42 @@ public final class Bulk {
         }
         int first = k.geometry.firstSlot(device);
         for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
-            freeSwap(Ids.slot(first + i));
+            freeSwapIfUnused(Ids.slot(first + i));
         }
         return steps.swapoff.finish(device);
     }
 
-    private void unuse(int mm, int device) {
+    /** {@code unuse_mm}: swaps in all entries of an address space that are on the device. */
+    private void unuseMm(int mm, int device) {
         @VpnNo int last = k.mms.lastVa();
-        int n;
-        for (@VpnNo int at = k.mms.firstSwapped(mm, 0, last);
-                at != Ids.NO_VPN;
-                at = at + n > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + n, last)) {
+        @VpnNo int at = k.mms.firstSwapped(mm, 0, last);
+        while (at != Ids.NO_VPN) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
-            boolean leaves = k.geometry.swapDeviceOf(slot) == device;
-            n = leaves ? swapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
-            if (n == 0) {
-                n = 1;
-                unuse(mm, at, slot);
+            boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
+            int handled = isOnDevice ? swapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
+            if (handled == 0) {
+                unusePte(mm, at, slot);
+                handled = 1;
             }
+            at = at + handled > last ? Ids.NO_VPN : k.mms.firstSwapped(mm, at + handled, last);
         }
     }
 
-    private void unuse(int mm, @VpnNo int va, @SlotNo int slot) {
+    /** Swaps in one entry for swapoff: by its fast path if possible, otherwise by single steps. */
+    private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
         @PfnNo int frame = nextFrame();
-        boolean reads = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
-        boolean ordinary = reads && frame != Ids.NO_PFN && canBatch();
-        if (ordinary) {
+        boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
+        boolean canUseFastPath = canRead && frame != Ids.NO_PFN && canBatch();
+        if (canUseFastPath) {
             swapInRuns.swapIn(mm, va, slot, frame, /* fault= */ false);
         } else {
             readIntoSwapCache(slot);
             steps.unuse.unuse(mm, va);
-            freeSwap(slot);
+            freeSwapIfUnused(slot);
         }
     }
 
+    /** Reads the slot into the next free frame, unless it is in the swap cache already or no frame is left. */
     private void readIntoSwapCache(@SlotNo int slot) {
         @PfnNo int frame = k.swap.cachedAt(slot) == Ids.NO_PFN ? nextFrame() : Ids.NO_PFN;
         if (frame != Ids.NO_PFN) {

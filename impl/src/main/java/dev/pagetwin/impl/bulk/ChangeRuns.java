@@ -13,13 +13,14 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
 import java.util.Set;
 
-/** Batched fast paths for mprotect and mremap. */
+/** The fast paths for mprotect and mremap; see {@link PteRuns}. */
 final class ChangeRuns extends PteRuns {
+    /** Whether the hook for moving a PTE does nothing. */
     private final boolean moveIdle;
 
-    ChangeRuns(Core k, Set<Guarantee> design) {
-        super(k, design);
-        moveIdle = design.contains(Guarantee.MOVE_IDLE);
+    ChangeRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
+        moveIdle = guarantees.contains(Guarantee.MOVE_IDLE);
     }
 
     // ---- mprotect
@@ -27,28 +28,30 @@ final class ChangeRuns extends PteRuns {
     /** Applies the VMA's protection to present PTEs, initialising tags as needed. Returns the number processed. */
     int protect(Mprotect path, int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, max));
+        int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
-        boolean quick = hookAffectsTaggedOnly();
+        boolean canUseFastLoop = hookAffectsTaggedOnly();
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
+        // The attributes (a PTE without its PFN) that were last seen, and what mprotect makes of them.
         long from = PteCodec.NONE;
         long to = PteCodec.NONE;
         int i = 0;
-        while (i < n && ordinary(words[at + i])) {
-            if (PteCodec.withoutPfn(words[at + i]) != from) {
-                from = PteCodec.withoutPfn(words[at + i]);
+        while (i < count && isSimplePresent(ptes[at + i])) {
+            if (PteCodec.withoutPfn(ptes[at + i]) != from) {
+                from = PteCodec.withoutPfn(ptes[at + i]);
                 to = path.changed(from, vma, /* writable= */ true);
             }
-            boolean exposes = PteCodec.exposesTags(to);
-            if (quick && !exposes && !makesWritable && frames.noneLarge()) {
-                i += countBatched(FastLoop.PROTECT, change(words, at + i, n - i, from, to));
-            } else if (quick) {
+            boolean exposesTags = PteCodec.exposesTags(to);
+            if (canUseFastLoop && !exposesTags && !makesWritable && frames.noneLarge()) {
+                // The new PTE does not depend on the page, so the pages need not be read.
+                i += countBatched(FastLoop.PROTECT, rewriteAttributes(ptes, at + i, count - i, from, to));
+            } else if (canUseFastLoop) {
                 i += countBatched(
                         FastLoop.PROTECT_BY_PAGE,
-                        change(words, at + i, n - i, from, to, pages, FrameWord.requiredBits(exposes, makesWritable)));
+                        rewriteAttributes(ptes, at + i, count - i, from, to, frameWords, FrameWord.requiredBits(exposesTags, makesWritable)));
             }
-            if (i < n && PteCodec.withoutPfn(words[at + i]) == from) {
-                if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(words[at + i], vma))) {
+            if (i < count && PteCodec.withoutPfn(ptes[at + i]) == from) {
+                if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(ptes[at + i], vma))) {
                     break;
                 }
                 i++;
@@ -57,33 +60,40 @@ final class ChangeRuns extends PteRuns {
         return i;
     }
 
-    /** Rewrites PTEs with attributes {@code from} to {@code to}. Returns the number processed. */
-    private static int change(long[] words, int at, int n, long from, long to) {
-        for (int i = at; i < at + n; i++) {
-            if (PteCodec.withoutPfn(words[i]) != from) {
+    /**
+     * The fast loop that reads only PTEs: rewrites those with attributes {@code from} to {@code to}. Returns their
+     * number.
+     */
+    private static int rewriteAttributes(long[] ptes, int at, int count, long from, long to) {
+        for (int i = at; i < at + count; i++) {
+            if (PteCodec.withoutPfn(ptes[i]) != from) {
                 return i - at;
             }
-            words[i] = PteCodec.withPfnOf(to, words[i]);
+            ptes[i] = PteCodec.withPfnOf(to, ptes[i]);
         }
-        return n;
+        return count;
     }
 
     /**
-     * Rewrites PTEs with attributes {@code from} to {@code to} while their pages pass {@link
-     * FrameWord#hasRequiredBits}.
+     * The fast loop that also reads each page: it stops at one that is large, or not tagged or exclusive as the new PTE
+     * requires. Returns the number of PTEs that it has rewritten.
      */
-    private static int change(long[] words, int at, int n, long from, long to, long[] pages, long requiredBits) {
-        for (int i = at; i < at + n; i++) {
-            long pte = words[i];
+    private static int rewriteAttributes(long[] ptes, int at, int count, long from, long to, long[] frameWords, long requiredBits) {
+        for (int i = at; i < at + count; i++) {
+            long pte = ptes[i];
             if (PteCodec.withoutPfn(pte) != from
-                    || !FrameWord.hasRequiredBits(pages[PteCodec.pfn(pte)], requiredBits)) {
+                    || !FrameWord.hasRequiredBits(frameWords[PteCodec.pfn(pte)], requiredBits)) {
                 return i - at;
             }
-            words[i] = PteCodec.withPfnOf(to, pte);
+            ptes[i] = PteCodec.withPfnOf(to, pte);
         }
-        return n;
+        return count;
     }
 
+    /**
+     * Writes one PTE, and initialises its page's tags if needed. Returns false, changing nothing, for a large folio or
+     * if another task is initialising the tags.
+     */
     private boolean protectOne(int mm, @VpnNo int va, int at, long target) {
         @PfnNo int pfn = PteCodec.pfn(target);
         if (frames.order(pfn) > 0) {
@@ -98,7 +108,7 @@ final class ChangeRuns extends PteRuns {
         } else if (hookApplies(target, pfn)) {
             k.arch.setPte(mm, va, target);
         }
-        words[at] = target;
+        ptes[at] = target;
         return true;
     }
 
@@ -108,63 +118,70 @@ final class ChangeRuns extends PteRuns {
     int move(int mm, @VpnNo int va, @VpnNo int destination, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
-        int n = room(to, room(from, max));
+        int count = limitToBlock(to, limitToBlock(from, max));
         boolean pins = !k.mms.noPins();
-        long first = words[from];
-        boolean swapped = PteCodec.isSwap(first);
-        if (!swapped && !ordinary(first)) {
+        long firstPte = ptes[from];
+        boolean swapped = PteCodec.isSwap(firstPte);
+        if (!swapped && !isSimplePresent(firstPte)) {
             return 0;
         }
         int i = 0;
         if (!pins && moveIdle && (swapped || frames.noneLarge())) {
-            i = swapped ? swapRunLength(words, from, n, first) : kindRunLength(words, from, n, PteCodec.kind(first));
-            i = countBatched(FastLoop.MOVE, empty(words, to, i));
-            System.arraycopy(words, from, words, to, i);
-            Arrays.fill(words, from, from + i, PteCodec.NONE);
+            int alike = swapped
+                    ? swapRunLength(ptes, from, count, firstPte)
+                    : kindRunLength(ptes, from, count, PteCodec.kind(firstPte));
+            i = countBatched(FastLoop.MOVE, emptyRunLength(ptes, to, alike));
+            System.arraycopy(ptes, from, ptes, to, i);
+            Arrays.fill(ptes, from, from + i, PteCodec.NONE);
         }
-        while (i < n && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, pins)) {
+        while (i < count && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, pins)) {
             i++;
         }
-        tables.changedAll(from, first, PteCodec.NONE, i);
-        tables.changedAll(to, PteCodec.NONE, first, i);
+        tables.changedAll(from, firstPte, PteCodec.NONE, i);
+        tables.changedAll(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 
     /** The number of consecutive PTEs of this {@link PteCodec#kind}. */
-    private static int kindRunLength(long[] words, int at, int n, long kind) {
+    private static int kindRunLength(long[] ptes, int at, int count, long kind) {
         int i = 0;
-        while (i < n && PteCodec.kind(words[at + i]) == kind) {
+        while (i < count && PteCodec.kind(ptes[at + i]) == kind) {
             i++;
         }
         return i;
     }
 
-    private static int swapRunLength(long[] words, int at, int n, long first) {
+    /** The number of consecutive swap entries on the same swap device as {@code firstPte}. */
+    private static int swapRunLength(long[] ptes, int at, int count, long firstPte) {
         int i = 0;
-        while (i < n && PteCodec.isSwapLike(words[at + i], first)) {
+        while (i < count && PteCodec.isSwapLike(ptes[at + i], firstPte)) {
             i++;
         }
         return i;
     }
 
-    private static int empty(long[] words, int at, int n) {
+    /** The number of consecutive empty PTEs. */
+    private static int emptyRunLength(long[] ptes, int at, int count) {
         int i = 0;
-        while (i < n && words[at + i] == PteCodec.NONE) {
+        while (i < count && ptes[at + i] == PteCodec.NONE) {
             i++;
         }
         return i;
     }
 
+    /**
+     * Moves one PTE. Returns false, changing nothing, if it is not of the run's kind or the destination is populated.
+     */
     private boolean moveOne(int mm, @VpnNo int va, @VpnNo int destination, boolean swapped, boolean pins) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
-        long pte = PteCodec.canonical(words[from]);
-        boolean moves = swapped ? PteCodec.isSwap(pte) : ordinary(pte) && frames.order(PteCodec.pfn(pte)) == 0;
-        if (!moves || words[to] != PteCodec.NONE) {
+        long pte = PteCodec.canonical(ptes[from]);
+        boolean belongsToRun = swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.order(PteCodec.pfn(pte)) == 0;
+        if (!belongsToRun || ptes[to] != PteCodec.NONE) {
             return false;
         }
-        words[from] = PteCodec.NONE;
-        words[to] = pte;
+        ptes[from] = PteCodec.NONE;
+        ptes[to] = pte;
         if (pins) {
             k.mms.displacePin(mm, va);
         }

@@ -10,15 +10,18 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
-/** Batched fast paths for fork and anonymous write faults. */
+/** The fast paths for fork and for anonymous write faults; see {@link PteRuns}. */
 final class MapRuns extends PteRuns {
+    /** Whether the hook for copying a PTE does nothing. */
     private final boolean copyIdle;
+
+    /** Whether the hook for a new page only zeroes its tags, and only if asked to. */
     private final boolean prepInitsTags;
 
-    MapRuns(Core k, Set<Guarantee> design) {
-        super(k, design);
-        copyIdle = design.contains(Guarantee.COPY_IDLE);
-        prepInitsTags = design.contains(Guarantee.PREPARE_INITS_TAGS);
+    MapRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
+        copyIdle = guarantees.contains(Guarantee.COPY_IDLE);
+        prepInitsTags = guarantees.contains(Guarantee.PREPARE_INITS_TAGS);
     }
 
     // ---- fork
@@ -27,52 +30,57 @@ final class MapRuns extends PteRuns {
     int fork(int mm, int child, @VpnNo int va, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        int n = k.mms.copied(mm, va, room(to, room(from, max)));
-        long first = words[from];
-        if (PteCodec.isSwap(first)) {
-            return forkSwapped(mm, child, va, n);
+        int count = k.mms.copied(mm, va, limitToBlock(to, limitToBlock(from, max)));
+        long firstPte = ptes[from];
+        if (PteCodec.isSwap(firstPte)) {
+            return forkSwapped(mm, child, va, count);
         }
-        boolean quick = copyIdle && hookAffectsTaggedOnly() && frames.wordsHoldAllState();
+        boolean canUseFastLoop = copyIdle && hookAffectsTaggedOnly() && frames.wordsHoldAllState();
         int i = 0;
-        while (i < n) {
-            if (quick && ordinary(words[from + i])) {
-                i += countBatched(FastLoop.FORK, share(words, from + i, to + i, n - i, pages, setPteHasEffect));
+        while (i < count) {
+            if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
+                i += countBatched(FastLoop.FORK, shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect));
             }
-            if (i == n || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
+            if (i == count || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;
             }
             i++;
         }
         tables.inheritPfnBounds(child, mm);
-        tables.changedAll(to, PteCodec.NONE, first, i);
+        tables.changedAll(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 
-    /** Copies PTEs with the same tag access as the first, for unpinned pages that need no tag initialisation. */
-    private static int share(long[] words, int from, int to, int n, long[] pages, boolean hookApplies) {
-        long exposure = PteCodec.exposure(words[from]);
-        long sharing = FrameWord.shareMask(hookApplies && PteCodec.exposesTags(exposure));
-        for (int i = 0; i < n; i++) {
-            long pte = words[from + i];
-            if (PteCodec.exposure(pte) != exposure || words[to + i] != PteCodec.NONE) {
+    /**
+     * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
+     * {@code to}. Stops at a PTE whose tag access differs from the first's, and at a page that is large or needs its
+     * tags initialised. Returns the number of PTEs.
+     */
+    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookApplies) {
+        long exposure = PteCodec.exposure(ptes[from]);
+        long shareMask = FrameWord.shareMask(hookApplies && PteCodec.exposesTags(exposure));
+        for (int i = 0; i < count; i++) {
+            long pte = ptes[from + i];
+            if (PteCodec.exposure(pte) != exposure || ptes[to + i] != PteCodec.NONE) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = pages[pfn];
-            if (!FrameWord.canShare(page, sharing)) {
+            long page = frameWords[pfn];
+            if (!FrameWord.canShare(page, shareMask)) {
                 return i;
             }
-            pages[pfn] = FrameWord.shared(page);
+            frameWords[pfn] = FrameWord.shared(page);
             long shared = PteCodec.wrprotect(pte);
-            words[from + i] = shared;
-            words[to + i] = PteCodec.mkYoung(shared);
+            ptes[from + i] = shared;
+            ptes[to + i] = PteCodec.mkYoung(shared);
         }
-        return n;
+        return count;
     }
 
+    /** Shares one page with the child. Returns false, changing nothing, if that needs the full step. */
     private boolean forkOne(int mm, int child, @VpnNo int va, int from, int to) {
-        long pte = PteCodec.canonical(words[from]);
-        if (!ordinary(pte) || words[to] != PteCodec.NONE) {
+        long pte = PteCodec.canonical(ptes[from]);
+        if (!isSimplePresent(pte) || ptes[to] != PteCodec.NONE) {
             return false;
         }
         long shared = PteCodec.wrprotect(pte);
@@ -81,32 +89,33 @@ final class MapRuns extends PteRuns {
         if (hookApplies(copy, pfn) || !frames.duplicate(pfn)) {
             return false;
         }
-        words[from] = shared;
-        words[to] = copy;
+        ptes[from] = shared;
+        ptes[to] = copy;
         if (!copyIdle) {
             k.arch.copyPte(mm, child, va, copy);
         }
         return true;
     }
 
-    private int forkSwapped(int mm, int child, @VpnNo int va, int n) {
+    /** Copies a run of swap entries to the child, and raises their swap counts. Returns their number. */
+    private int forkSwapped(int mm, int child, @VpnNo int va, int count) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        long first = words[from];
+        long firstPte = ptes[from];
         int i = 0;
-        for (; i < n; i++) {
-            long pte = words[from + i];
-            if (!PteCodec.isSwap(pte) || words[to + i] != PteCodec.NONE || !swap.duplicate(swap.slot(pte))) {
+        for (; i < count; i++) {
+            long pte = ptes[from + i];
+            if (!PteCodec.isSwap(pte) || ptes[to + i] != PteCodec.NONE || !swap.duplicate(swap.slot(pte))) {
                 break;
             }
             long shared = PteCodec.swapShared(pte);
-            words[from + i] = shared;
-            words[to + i] = shared;
+            ptes[from + i] = shared;
+            ptes[to + i] = shared;
             if (!copyIdle) {
                 k.arch.copyPte(mm, child, Ids.vpn(va + i), shared);
             }
         }
-        tables.changedAll(to, PteCodec.NONE, first, i);
+        tables.changedAll(to, PteCodec.NONE, firstPte, i);
         return i;
     }
 
@@ -115,48 +124,55 @@ final class MapRuns extends PteRuns {
     /** Faults in and writes consecutive frames at empty PTEs of a writable VMA. Returns the number of pages. */
     int populate(int mm, @VpnNo int va, int max, @PfnNo int page, int value) {
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, max));
+        int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
-        long entry = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
-        boolean quick = prepInitsTags && hookAffectsTaggedOnly();
+        long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
+        boolean canUseFastLoop = prepInitsTags && hookAffectsTaggedOnly();
         boolean tagged = mte && setPteInitsTags;
         int i = 0;
-        while (i < n) {
-            if (quick) {
+        while (i < count) {
+            if (canUseFastLoop) {
                 long mapped = FrameWord.mapped(/* exclusive= */ true, /* dirty= */ false, value);
                 long word = tagged ? FrameWord.tagged(mapped) : mapped;
-                int taken = map(words, at + i, n - i, entry, pages, page + i, word);
+                int populated = mapRun(ptes, at + i, count - i, template, frameWords, page + i, word);
                 if (tagged) {
-                    frames.zeroTags(Ids.pfn(page + i), taken);
+                    frames.zeroTags(Ids.pfn(page + i), populated);
                 }
-                i += countBatched(FastLoop.POPULATE, taken);
+                i += countBatched(FastLoop.POPULATE, populated);
             }
-            if (i == n || !populateOne(mm, Ids.vpn(va + i), PteCodec.withPfn(entry, Ids.pfn(page + i)), value)) {
+            if (i == count || !populateOne(mm, Ids.vpn(va + i), PteCodec.withPfn(template, Ids.pfn(page + i)), value)) {
                 break;
             }
             i++;
         }
         tables.widenPfnBounds(mm, page, i);
-        tables.changedAll(at, PteCodec.NONE, entry, i);
+        tables.changedAll(at, PteCodec.NONE, template, i);
         return i;
     }
 
-    private static int map(long[] words, int at, int n, long entry, long[] pages, int page, long mapped) {
-        for (int i = 0; i < n; i++) {
-            if (words[at + i] != PteCodec.NONE || pages[page + i] != FrameWord.UNUSED) {
+    /**
+     * The fast loop of populate: maps consecutive unused frames from {@code page} at empty PTEs. Returns their number.
+     *
+     * @param template the new PTE, with PFN 0
+     * @param mapped the {@code struct page} that each frame gets
+     */
+    private static int mapRun(long[] ptes, int at, int count, long template, long[] frameWords, int page, long mapped) {
+        for (int i = 0; i < count; i++) {
+            if (ptes[at + i] != PteCodec.NONE || frameWords[page + i] != FrameWord.UNUSED) {
                 return i;
             }
-            words[at + i] = PteCodec.advance(entry, page + i);
-            pages[page + i] = mapped;
+            ptes[at + i] = PteCodec.advance(template, page + i);
+            frameWords[page + i] = mapped;
         }
-        return n;
+        return count;
     }
 
+    /** Allocates, maps and writes one page, with all hooks. Returns false if its PTE or frame is in use. */
     private boolean populateOne(int mm, @VpnNo int va, long pte, int value) {
         int at = tables.index(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        if (words[at] != PteCodec.NONE || !frames.isFree(pfn)) {
+        if (ptes[at] != PteCodec.NONE || !frames.isFree(pfn)) {
             return false;
         }
         frames.allocate(pfn);
@@ -166,7 +182,7 @@ final class MapRuns extends PteRuns {
         if (hookApplies(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
-        words[at] = pte;
+        ptes[at] = pte;
         frames.setData(pfn, value);
         return true;
     }

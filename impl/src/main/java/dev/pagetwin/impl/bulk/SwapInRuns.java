@@ -17,16 +17,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Batched and single-page fast paths for swap-in; see {@link PteRuns}.
+ * The fast paths for swap-in, by a fault or by swapoff. {@link #swapInRun} handles a run of swap entries, as
+ * {@link PteRuns} describes, and {@link #swapIn} one entry with all hooks.
  *
- * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a batch, so
- * they are read once. {@code untaggedSlots} stays valid too, since a batch only frees saved tags.
+ * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a run, so they
+ * are read once. An answer of {@link UntaggedSlots} stays valid too, since a run saves no tags.
  */
 final class SwapInRuns extends PteRuns {
     /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
+    /** Tells which slots have no saved tags, or null if the design cannot. */
     private final @Nullable UntaggedSlots untagged;
+
+    /** Whether swap-in needs no hooks but those that restore and initialise tags. */
     private final boolean onlyRestores;
 
     SwapInRuns(Core k, Set<Guarantee> design) {
@@ -46,110 +50,124 @@ final class SwapInRuns extends PteRuns {
      */
     int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean may = onlyRestores
+        boolean canBatch = onlyRestores
                 && hookAffectsTaggedOnly()
                 && (fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm));
         frame = firstFrame;
-        if (!may) {
+        if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
-        int n = k.mms.vmaRunLength(mm, va, room(at, max));
-        long first = words[at];
-        long entry = k.mapping.swappedIn(mm, va, Ids.pfn(0));
-        boolean exposes = setPteInitsTags && PteCodec.exposesTags(entry);
-        boolean cache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
+        int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
+        long firstEntry = ptes[at];
+        // The new PTE of every page, except for its PFN.
+        long template = k.mapping.swappedIn(mm, va, Ids.pfn(0));
+        boolean needsTagInit = setPteInitsTags && PteCodec.exposesTags(template);
+        boolean toSlotCache = k.tuning.slotCache() && !swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF);
         int i = 0;
-        while (i < n && PteCodec.isSwapLike(words[at + i], first) && nextFrame()) {
-            int taken = exposes ? 0 : swapInUntagged(at + i, n - i, first, entry, cache);
-            if (taken > 0) {
-                frame = Ids.pfn(frame + taken - 1);
-                i += countBatched(FastLoop.SWAP_IN, taken);
-            } else if (inOne(mm, Ids.vpn(va + i), at + i, PteCodec.withPfn(entry, frame), exposes, cache)) {
+        while (i < count && PteCodec.isSwapLike(ptes[at + i], firstEntry) && advanceToFreeFrame()) {
+            int swappedIn = needsTagInit ? 0 : swapInUntagged(at + i, count - i, firstEntry, template, toSlotCache);
+            if (swappedIn > 0) {
+                frame = Ids.pfn(frame + swappedIn - 1);
+                i += countBatched(FastLoop.SWAP_IN, swappedIn);
+            } else if (swapInOne(mm, Ids.vpn(va + i), at + i, PteCodec.withPfn(template, frame), needsTagInit, toSlotCache)) {
                 i++;
             } else {
                 break;
             }
         }
-        swap.countFreed(PteCodec.swapType(first), i, cache);
-        tables.widenPfnBounds(mm, firstFrame, Math.min(frame + 1, pages.length) - firstFrame);
-        tables.changedAll(at, first, entry, i);
+        swap.countFreed(PteCodec.swapType(firstEntry), i, toSlotCache);
+        tables.widenPfnBounds(mm, firstFrame, Math.min(frame + 1, frameWords.length) - firstFrame);
+        tables.changedAll(at, firstEntry, template, i);
         return i;
     }
 
-    private int swapInUntagged(int at, int n, long first, long entry, boolean cache) {
-        int max = Math.min(n, pages.length - frame);
-        return untagged == null ? 0 : swapInUntagged(words, at, max, first, entry, pages, frame, swap, untagged, cache);
+    /** Runs the fast loop from the cursor {@link #frame}, if the design allows it. Returns the number of pages. */
+    private int swapInUntagged(int at, int count, long firstEntry, long template, boolean toSlotCache) {
+        int max = Math.min(count, frameWords.length - frame);
+        return untagged == null ? 0 : swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untagged, toSlotCache);
     }
 
-    /** The fast loop for slots without saved tags and consecutive frames. Skips restore and invalidate. */
+    /**
+     * The fast loop: swaps in slots without saved tags to consecutive frames, and skips the hooks that restore and free
+     * saved tags. Returns the number of pages.
+     *
+     * @param firstEntry the run's first swap entry, which gives the swap device
+     * @param template the new PTE, with PFN 0
+     * @param toSlotCache whether freed slots go to the swap slot cache
+     */
     private static int swapInUntagged(
-            long[] words,
+            long[] ptes,
             int at,
-            int n,
-            long first,
-            long entry,
-            long[] pages,
+            int count,
+            long firstEntry,
+            long template,
+            long[] frameWords,
             int frame,
             SwapMap swap,
             UntaggedSlots design,
-            boolean cache) {
-        int from = 0;
-        int until = 0;
-        for (int i = 0; i < n; i++) {
-            long pte = words[at + i];
-            if (!PteCodec.isSwapLike(pte, first) || pages[frame + i] != FrameWord.UNUSED) {
+            boolean toSlotCache) {
+        // The slots from untaggedStart up to untaggedEnd, exclusive, are known to have no saved tags.
+        int untaggedStart = 0;
+        int untaggedEnd = 0;
+        for (int i = 0; i < count; i++) {
+            long pte = ptes[at + i];
+            if (!PteCodec.isSwapLike(pte, firstEntry) || frameWords[frame + i] != FrameWord.UNUSED) {
                 return i;
             }
             @SlotNo int slot = swap.slot(pte);
             if (!swap.isSole(slot)) {
                 return i;
             }
-            if (slot < from || slot >= until) {
-                from = slot;
-                until = slot + design.untaggedSlots(slot);
+            if (slot < untaggedStart || slot >= untaggedEnd) {
+                untaggedStart = slot;
+                untaggedEnd = slot + design.untaggedSlots(slot);
             }
-            if (until == slot) {
+            if (untaggedEnd == slot) {
                 return i;
             }
-            pages[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
-            words[at + i] = PteCodec.advance(entry, frame + i);
-            swap.freeUncounted(slot, cache);
+            frameWords[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));
+            ptes[at + i] = PteCodec.advance(template, frame + i);
+            swap.freeUncounted(slot, toSlotCache);
         }
-        return n;
+        return count;
     }
 
-    private boolean inOne(int mm, @VpnNo int va, int at, long pte, boolean exposes, boolean cache) {
-        @SlotNo int slot = swap.slot(words[at]);
+    /**
+     * Swaps in one slot to the frame at the cursor, and restores its tags. Returns false, changing nothing, if the slot
+     * is shared or in the swap cache.
+     */
+    private boolean swapInOne(int mm, @VpnNo int va, int at, long pte, boolean needsTagInit, boolean toSlotCache) {
+        @SlotNo int slot = swap.slot(ptes[at]);
         if (!swap.isSole(slot)) {
             return false;
         }
-        pages[frame] = FrameWord.mapped(PteCodec.swapExclusive(words[at]), /* dirty= */ true, swap.data(slot));
+        frameWords[frame] = FrameWord.mapped(PteCodec.swapExclusive(ptes[at]), /* dirty= */ true, swap.data(slot));
         k.arch.swapRestore(slot, frame);
-        if (exposes && !FrameWord.isTagged(pages[frame])) {
+        if (needsTagInit && !FrameWord.isTagged(frameWords[frame])) {
             k.arch.setPte(mm, va, pte);
         }
-        words[at] = pte;
-        if (!cache) {
+        ptes[at] = pte;
+        if (!toSlotCache) {
             k.arch.swapInvalidatePage(slot);
         }
-        swap.freeUncounted(slot, cache);
+        swap.freeUncounted(slot, toSlotCache);
         return true;
     }
 
     /** The last frame that {@link #swapInRun} examined. No frame between its first frame and this one is free. */
     int lastFrame() {
-        return Math.min(frame, pages.length);
+        return Math.min(frame, frameWords.length);
     }
 
     /** Advances to the next free frame. Returns whether one exists and has no stale flags. */
-    private boolean nextFrame() {
+    private boolean advanceToFreeFrame() {
         int at = frame;
-        while (at < pages.length && !FrameWord.isFree(pages[at])) {
+        while (at < frameWords.length && !FrameWord.isFree(frameWords[at])) {
             at++;
         }
         frame = Ids.pfn(at);
-        return at < pages.length && pages[at] == FrameWord.UNUSED;
+        return at < frameWords.length && frameWords[at] == FrameWord.UNUSED;
     }
 
     /** Whether a private read fault may start in a VMA with these flags. */
@@ -190,17 +208,17 @@ final class SwapInRuns extends PteRuns {
         k.arch.swapCacheRead(slot, pfn);
         long pte = k.mapping.swappedIn(mm, va, pfn);
         int at = tables.index(mm, va);
-        long was = words[at];
-        frames.setAnonExclusive(pfn, PteCodec.swapExclusive(was));
+        long oldPte = ptes[at];
+        frames.setAnonExclusive(pfn, PteCodec.swapExclusive(oldPte));
         k.arch.swapRestoreFolio(slot, pfn, 1);
         k.arch.restoreOne(mm, va, pte, slot, pfn);
         frames.addRmap(pfn);
         if (hookApplies(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
-        words[at] = pte;
+        ptes[at] = pte;
         tables.widenPfnBounds(mm, pfn, 1);
-        tables.changedAll(at, was, pte, 1);
+        tables.changedAll(at, oldPte, pte, 1);
         if (fault) {
             k.arch.doSwapPage(mm, va, pte, slot, pfn);
         }

@@ -15,23 +15,30 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
 /**
- * Batched and single-page fast paths for swap-out to consecutive slots; see {@link PteRuns}.
+ * The fast paths for swap-out to consecutive slots. {@link #swapOutRun} handles a run of pages, as {@link PteRuns}
+ * describes, and {@link #swapOut} one page of a design whose hooks must all be called.
  *
- * <p>A batch allocates from one swap device and frees no slot. So the preconditions of reclaim, the device states and
- * the free space at higher priorities are read once.
+ * <p>A run allocates from one swap device and frees no slot. So the preconditions of reclaim, the device states and the
+ * free space at higher priorities are read once.
  */
 final class SwapOutRuns extends PteRuns {
     private final ZapRuns zap;
+
+    /** Whether the hooks for unmapping a page and dropping it from the swap cache do nothing. */
     private final boolean unmapIdle;
+
+    /** Whether the swap-out hook does nothing for an untagged page. */
     private final boolean skipsUntagged;
+
+    /** Whether the hook for freeing a page only clears its tag flags. */
     private final boolean freeClearsFlags;
 
-    SwapOutRuns(Core k, Set<Guarantee> design, ZapRuns zap) {
-        super(k, design);
+    SwapOutRuns(Core k, Set<Guarantee> guarantees, ZapRuns zap) {
+        super(k, guarantees);
         this.zap = zap;
-        unmapIdle = design.contains(Guarantee.UNMAP_IDLE);
-        skipsUntagged = design.contains(Guarantee.SAVE_SKIPS_UNTAGGED);
-        freeClearsFlags = design.contains(Guarantee.FREE_CLEARS_FLAGS);
+        unmapIdle = guarantees.contains(Guarantee.UNMAP_IDLE);
+        skipsUntagged = guarantees.contains(Guarantee.SAVE_SKIPS_UNTAGGED);
+        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
     // ---- many
@@ -42,63 +49,68 @@ final class SwapOutRuns extends PteRuns {
      */
     int swapOutRun(int mm, @VpnNo int va, int max, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
-        boolean may = unmapIdle
+        boolean canBatch = unmapIdle
                 && skipsUntagged
                 && freeClearsFlags
                 && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
                 && permitsReclaim(mm)
                 && k.guards.canAllocSlots(slot, 0) == null;
-        if (!may) {
+        if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
         int device = k.geometry.swapDeviceOf(slot);
+        // The run must end with the swap device.
         int slots = k.geometry.firstSlot(device) + k.geometry.slotsPerDevice() - slot;
-        int n = k.mms.vmaRunLength(mm, va, room(at, Math.min(max, slots)));
-        long first = words[at];
+        int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, Math.min(max, slots)));
+        long firstPte = ptes[at];
         int i = 0;
-        while (i < n) {
-            int taken = swapOutUntagged(words, at + i, n - i, pages, swap, Ids.slot(slot + i));
-            swap.countAllocated(device, taken);
-            i += countBatched(FastLoop.SWAP_OUT, taken);
-            if (i == n || !outOne(at + i, Ids.slot(slot + i))) {
+        while (i < count) {
+            int swappedOut = swapOutUntagged(ptes, at + i, count - i, frameWords, swap, Ids.slot(slot + i));
+            swap.countAllocated(device, swappedOut);
+            i += countBatched(FastLoop.SWAP_OUT, swappedOut);
+            if (i == count || !swapOutOne(at + i, Ids.slot(slot + i))) {
                 break;
             }
             i++;
         }
-        tables.changedAll(at, first, swap.entry(slot, /* exclusive= */ false), i);
+        tables.changedAll(at, firstPte, swap.entry(slot, /* exclusive= */ false), i);
         return i;
     }
 
-    /** The fast loop for untagged pages, which have no tags to save. */
-    private static int swapOutUntagged(long[] words, int at, int n, long[] pages, SwapMap swap, @SlotNo int slot) {
+    /**
+     * The fast loop, for untagged pages, which have no tags to save. Moves each page's data to its slot, frees the
+     * frame and writes the swap entry. Returns the number of pages.
+     */
+    private static int swapOutUntagged(long[] ptes, int at, int count, long[] frameWords, SwapMap swap, @SlotNo int slot) {
         long entry = swap.entry(slot, /* exclusive= */ false);
-        for (int i = 0; i < n; i++) {
-            long pte = words[at + i];
-            if (!ordinary(pte)) {
+        for (int i = 0; i < count; i++) {
+            long pte = ptes[at + i];
+            if (!isSimplePresent(pte)) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = pages[pfn];
+            long page = frameWords[pfn];
             if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
             swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(page));
-            pages[pfn] = FrameWord.UNUSED;
-            words[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(page));
+            frameWords[pfn] = FrameWord.UNUSED;
+            ptes[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(page));
         }
-        return n;
+        return count;
     }
 
-    private boolean outOne(int at, @SlotNo int slot) {
-        long pte = words[at];
-        if (!ordinary(pte) || !frames.isPrivate(PteCodec.pfn(pte)) || !swap.isFree(slot)) {
+    /** Swaps out one page that may have tags. Returns false, changing nothing, if the page or slot is not eligible. */
+    private boolean swapOutOne(int at, @SlotNo int slot) {
+        long pte = ptes[at];
+        if (!isSimplePresent(pte) || !frames.isPrivate(PteCodec.pfn(pte)) || !swap.isFree(slot)) {
             return false;
         }
         @PfnNo int pfn = PteCodec.pfn(pte);
         swap.duplicate(slot);
-        words[at] = swap.entry(slot, frames.anonExclusive(pfn));
+        ptes[at] = swap.entry(slot, frames.anonExclusive(pfn));
         writeAndFree(pfn, slot);
         return true;
     }
@@ -131,11 +143,11 @@ final class SwapOutRuns extends PteRuns {
     boolean swapOut(int mm, @VpnNo int va, @SlotNo int slot) {
         long pte = k.mms.pte(mm, va);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        boolean takes = ordinary(pte)
+        boolean eligible = isSimplePresent(pte)
                 && frames.isPrivate(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
                 && k.guards.canAllocSlots(slot, 0) == null;
-        if (!takes) {
+        if (!eligible) {
             return false;
         }
         if (!unmapIdle) {
@@ -143,14 +155,14 @@ final class SwapOutRuns extends PteRuns {
             return true;
         }
         swap.duplicate(slot);
-        replace(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
+        replacePte(tables.index(mm, va), pte, swap.entry(slot, frames.anonExclusive(pfn)));
         writeAndFree(pfn, slot);
         return true;
     }
 
-    private void replace(int at, long was, long now) {
-        words[at] = now;
-        tables.changedAll(at, was, now, 1);
+    private void replacePte(int at, long oldPte, long newPte) {
+        ptes[at] = newPte;
+        tables.changedAll(at, oldPte, newPte, 1);
     }
 
     /** Swap-out that also calls the unmap and swap cache removal hooks. */
@@ -159,9 +171,9 @@ final class SwapOutRuns extends PteRuns {
         frames.setDirty(pfn, true);
         swap.duplicate(slot);
         k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean safe = k.arch.unmapOne(mm, va, pte, pfn, slot);
+        boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
         k.tagAccess.endAllocations();
-        if (!safe) {
+        if (!saved) {
             k.release.swapFree(slot);
             return;
         }

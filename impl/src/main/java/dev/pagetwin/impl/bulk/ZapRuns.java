@@ -9,75 +9,89 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
-/** The batched fast path for {@code zap_pte_range}. */
+/** The fast path for {@code zap_pte_range}; see {@link PteRuns}. */
 final class ZapRuns extends PteRuns {
+    /** Whether the hook for zapping a PTE does nothing. */
     private final boolean zapIdle;
+
+    /** Whether the hook for freeing a page only clears its tag flags. */
     private final boolean freeClearsFlags;
+
+    /** Whether the kernel has a shmem file, whose pages the fast loop must leave alone. */
     private final boolean hasFile;
 
-    ZapRuns(Core k, Set<Guarantee> design) {
-        super(k, design);
+    ZapRuns(Core k, Set<Guarantee> guarantees) {
+        super(k, guarantees);
         hasFile = k.geometry.offsets() > 0;
-        zapIdle = design.contains(Guarantee.ZAP_IDLE);
-        freeClearsFlags = design.contains(Guarantee.FREE_CLEARS_FLAGS);
+        zapIdle = guarantees.contains(Guarantee.ZAP_IDLE);
+        freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
     /** Zaps PTEs and releases their pages or slots. Returns the number zapped. */
     int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
-        int n = room(at, max);
+        int count = limitToBlock(at, max);
         boolean pins = !k.mms.noPins();
-        long first = words[at];
-        boolean swapped = PteCodec.isSwap(first);
-        boolean quick = !swapped && !pins && zapIdle && frames.wordsHoldAllState();
+        long firstPte = ptes[at];
+        boolean swapped = PteCodec.isSwap(firstPte);
+        boolean canUseFastLoop = !swapped && !pins && zapIdle && frames.wordsHoldAllState();
         int i = 0;
-        while (i < n) {
-            if (quick && ordinary(words[at + i])) {
-                i += countBatched(FastLoop.ZAP, drop(words, at + i, n - i, pages, freeClearsFlags));
+        while (i < count) {
+            if (canUseFastLoop && isSimplePresent(ptes[at + i])) {
+                i += countBatched(FastLoop.ZAP, zapPresentRun(ptes, at + i, count - i, frameWords, freeClearsFlags));
             }
-            if (i == n || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, pins)) {
+            if (i == count || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, pins)) {
                 break;
             }
             i++;
         }
-        tables.changedAll(at, first, PteCodec.NONE, i);
+        tables.changedAll(at, firstPte, PteCodec.NONE, i);
         return i;
     }
 
     /**
-     * The fast loop for PTEs of one kind that map shared anonymous pages. If {@code frees}, freeing needs no hook and
-     * it also handles singly mapped pages.
+     * The fast loop: clears PTEs of one {@link PteCodec#kind} that map shared anonymous pages. Returns their number.
+     *
+     * @param freesPages whether it also handles pages with one mapping, because freeing them needs no hook
      */
-    private int drop(long[] words, int at, int n, long[] pages, boolean frees) {
-        long kind = PteCodec.kind(words[at]);
-        for (int i = 0; i < n; i++) {
-            long pte = words[at + i];
+    private int zapPresentRun(long[] ptes, int at, int count, long[] frameWords, boolean freesPages) {
+        long kind = PteCodec.kind(ptes[at]);
+        for (int i = 0; i < count; i++) {
+            long pte = ptes[at + i];
             if (PteCodec.kind(pte) != kind) {
                 return i;
             }
             int pfn = PteCodec.pfn(pte);
-            long page = pages[pfn];
-            if (frees && FrameWord.isSole(page)) {
-                pages[pfn] = FrameWord.UNUSED;
+            long page = frameWords[pfn];
+            if (freesPages && FrameWord.isSole(page)) {
+                frameWords[pfn] = FrameWord.UNUSED;
             } else if (FrameWord.isShared(page) && !(hasFile && k.cache.holds(Ids.pfn(pfn)))) {
-                pages[pfn] = FrameWord.unshared(page);
+                frameWords[pfn] = FrameWord.unshared(page);
             } else {
                 return i;
             }
-            words[at + i] = PteCodec.NONE;
+            ptes[at + i] = PteCodec.NONE;
         }
-        return n;
+        return count;
     }
 
+    /**
+     * Zaps one PTE. Returns false, changing nothing, if it is not ordinary or not of the run's kind.
+     *
+     * @param swapped whether the run consists of swap entries
+     * @param pins whether any page is pinned
+     */
     private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean pins) {
-        long pte = PteCodec.canonical(words[at]);
-        if (swapped ? !PteCodec.isSwap(pte) : !ordinary(pte) || !frames.isSmallAndUncached(PteCodec.pfn(pte))) {
+        long pte = PteCodec.canonical(ptes[at]);
+        boolean belongsToRun =
+                swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
+        if (!belongsToRun) {
             return false;
         }
         if (!zapIdle) {
             k.arch.zapPte(mm, va, pte);
         }
-        words[at] = PteCodec.NONE;
+        ptes[at] = PteCodec.NONE;
         if (pins) {
             k.mms.displacePin(mm, va);
         }
@@ -89,6 +103,7 @@ final class ZapRuns extends PteRuns {
         return true;
     }
 
+    /** Frees an order-0 page that has lost its last reference. */
     void free(@PfnNo int pfn) {
         if (freeClearsFlags) {
             frames.clearTagFlags(pfn);

@@ -10,10 +10,22 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
 import java.util.Objects;
 
-/** All address spaces ({@code mm_struct}): page tables, and the VMA flags and shmem offset of each virtual page. */
+/**
+ * All address spaces ({@code mm_struct}): their VMAs, page tables and pins.
+ *
+ * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
+ * is shared. These arrays, like those of the PTEs and pins, are indexed by {@code mm * vas + va}.
+ *
+ * <p>There is no PMD level either. A PMD mapping is stored as one PTE value for each of its pages, and a bit in
+ * {@link #pmdBitmap} marks the range as PMD-mapped.
+ */
 public final class AddressSpaces {
     private static final int NO_OFFSET = -1;
+
+    /** A bit of {@link #pinFlags}: see {@link #pinWrite}. */
     private static final int PIN_WRITE = 1;
+
+    /** A bit of {@link #pinFlags}: see {@link #pinPlaced}. */
     private static final int PIN_PLACED = 1 << 1;
 
     private final int mms;
@@ -24,20 +36,30 @@ public final class AddressSpaces {
     /** The raw PTEs, sufficient to determine their kind. */
     private final long[] ptes;
 
+    /** The {@link VmaFlags} of each virtual page. */
     private final byte[] vmas;
+
+    /** The shmem offset of each virtual page. Has length 0 if there is no file. */
     private final SparseIntArray offsets;
+
+    /** The page that was pinned at each virtual page. It stays pinned if the address is unmapped. */
     private final SparseIntArray pins;
+
     private final SparseIntArray pinFlags;
 
     /** The number of {@code VM_MTE} pages per address space. */
-    private final int[] tagged;
+    private final int[] mtePages;
 
-    /** The PMD order. {@code leaves} has one bit per PMD-sized range. */
-    private final int order;
+    /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
+    private final int pmdOrder;
 
-    private final int leafBytes;
-    private final byte[] leaves;
-    private int leafCount;
+    private final int bitmapBytesPerMm;
+
+    /** One bit for each PMD-sized range of each address space, set if it holds a PMD mapping or migration entry. */
+    private final byte[] pmdBitmap;
+
+    /** The number of bits set in {@link #pmdBitmap}. */
+    private int pmdCount;
 
     public AddressSpaces(Geometry geometry, PageTables tables) {
         this.tables = tables;
@@ -49,10 +71,10 @@ public final class AddressSpaces {
         offsets = new SparseIntArray(geometry.offsets() == 0 ? 0 : mms * vas, NO_OFFSET);
         pins = new SparseIntArray(mms * vas, Ids.NO_PFN);
         pinFlags = new SparseIntArray(mms * vas, 0);
-        tagged = new int[mms];
-        order = geometry.order();
-        leafBytes = order == 0 ? 0 : ((vas >> order) + 7) / 8;
-        leaves = new byte[mms * leafBytes];
+        mtePages = new int[mms];
+        pmdOrder = geometry.order();
+        bitmapBytesPerMm = pmdOrder == 0 ? 0 : ((vas >> pmdOrder) + 7) / 8;
+        pmdBitmap = new byte[mms * bitmapBytesPerMm];
     }
 
     // ---- existence
@@ -72,14 +94,16 @@ public final class AddressSpaces {
         alive[mm] = 0;
         tables.remove(mm);
         Arrays.fill(vmas, mm * vas, (mm + 1) * vas, VmaFlags.NONE);
-        tagged[mm] = 0;
+        mtePages[mm] = 0;
         if (offsets.length() > 0) {
             offsets.clear(mm * vas, vas);
         }
         pins.clear(mm * vas, vas);
         pinFlags.clear(mm * vas, vas);
-        leafCount -= leafCount == 0 ? 0 : countLeaves(mm * leafBytes, (mm + 1) * leafBytes);
-        Arrays.fill(leaves, mm * leafBytes, (mm + 1) * leafBytes, (byte) 0);
+        if (pmdCount != 0) {
+            pmdCount -= countBits(mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm);
+        }
+        Arrays.fill(pmdBitmap, mm * bitmapBytesPerMm, (mm + 1) * bitmapBytesPerMm, (byte) 0);
     }
 
     // ---- VMAs
@@ -87,7 +111,7 @@ public final class AddressSpaces {
     /** Whether any address space has a {@code VM_MTE} VMA. */
     public boolean anyTagged() {
         for (int mm = 0; mm < mms; mm++) {
-            if (alive(mm) && tagged[mm] > 0) {
+            if (alive(mm) && mtePages[mm] > 0) {
                 return true;
             }
         }
@@ -106,8 +130,9 @@ public final class AddressSpaces {
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
         int at = mm * vas + va;
-        int differs = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
-        return differs < 0 ? max : differs + 1;
+        // Compares each page's flags with those of the next page.
+        int firstChange = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
+        return firstChange < 0 ? max : firstChange + 1;
     }
 
     /**
@@ -127,7 +152,7 @@ public final class AddressSpaces {
     public void setVmas(int mm, @VpnNo int va, int count, byte flags) {
         int at = mm * vas + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
-            tagged[mm] += VmaFlags.mte(flags) ? count : -count;
+            mtePages[mm] += VmaFlags.mte(flags) ? count : -count;
         }
         Arrays.fill(vmas, at, at + count, flags);
         if (offsets.length() > 0 && !VmaFlags.shared(flags)) {
@@ -139,7 +164,7 @@ public final class AddressSpaces {
     public void setVma(int mm, @VpnNo int va, byte flags) {
         int at = mm * vas + va;
         if (VmaFlags.mte(vmas[at]) != VmaFlags.mte(flags)) {
-            tagged[mm] += VmaFlags.mte(flags) ? 1 : -1;
+            mtePages[mm] += VmaFlags.mte(flags) ? 1 : -1;
         }
         vmas[at] = flags;
         if (offsets.length() > 0 && !VmaFlags.shared(flags)) {
@@ -152,7 +177,7 @@ public final class AddressSpaces {
         int at = mm * vas + first;
         for (int i = 0, n; i < count; i += n) {
             n = vmaRunLength(mm, Ids.vpn(first + i), count - i);
-            tagged[mm] -= VmaFlags.mte(vmas[at + i]) ? n : 0;
+            mtePages[mm] -= VmaFlags.mte(vmas[at + i]) ? n : 0;
         }
         if (count > 0) {
             Arrays.fill(vmas, at, at + count, VmaFlags.NONE);
@@ -174,7 +199,7 @@ public final class AddressSpaces {
     /** Copies the VMAs for fork, skipping {@code VM_DONTCOPY} and clearing {@code VM_LOCKED}. */
     public void copyVmas(int mm, int child) {
         System.arraycopy(vmas, mm * vas, vmas, child * vas, vas);
-        tagged[child] = tagged[mm];
+        mtePages[child] = mtePages[mm];
         if (offsets.length() > 0) {
             offsets.copy(mm * vas, child * vas, vas);
         }
@@ -207,13 +232,13 @@ public final class AddressSpaces {
 
     /** {@code set_pmd_at}, for an empty or PMD-mapped range. A PMD is encoded as the PTE of its first page. */
     public void setPmd(int mm, @VpnNo int first, long pmd) {
-        tables.setPmd(mm, first, 1 << order, pmd);
+        tables.setPmd(mm, first, 1 << pmdOrder, pmd);
         setPmdMapped(mm, first, true);
     }
 
     /** {@code pmdp_huge_clear_flush}: leaves the range with empty PTEs. */
     public void clearPmd(int mm, @VpnNo int first) {
-        tables.setPmd(mm, first, 1 << order, PteCodec.NONE);
+        tables.setPmd(mm, first, 1 << pmdOrder, PteCodec.NONE);
         setPmdMapped(mm, first, false);
     }
 
@@ -239,7 +264,9 @@ public final class AddressSpaces {
         return ptes[mm * vas + va];
     }
 
-    /** Whether a walker without hardware access and dirty flag updates can make this access without a fault. */
+    /**
+     * Whether a CPU or device that cannot set the access and dirty flags itself can make this access without a fault.
+     */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
         long word = ptes[mm * vas + va];
         return PteCodec.isYoung(word) && (write ? PteCodec.permits(word) : PteCodec.isValid(word));
@@ -248,7 +275,7 @@ public final class AddressSpaces {
     /** A hardware read: marks the PTE or PMD young. */
     public void markYoung(int mm, @VpnNo int va) {
         if (isPmdMapped(mm, va)) {
-            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << order, /* write= */ false);
+            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << pmdOrder, /* write= */ false);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareYoung(mm, va);
         } else {
@@ -259,7 +286,7 @@ public final class AddressSpaces {
     /** A hardware write: marks the PTE or PMD young and dirty. */
     public void markDirty(int mm, @VpnNo int va) {
         if (isPmdMapped(mm, va)) {
-            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << order, /* write= */ true);
+            tables.hardwareMarkPmd(mm, pmdStart(va), 1 << pmdOrder, /* write= */ true);
         } else if (tables.cpu().managesDirty()) {
             tables.hardwareDirty(mm, va);
         } else {
@@ -267,6 +294,7 @@ public final class AddressSpaces {
         }
     }
 
+    /** The fault of a CPU without hardware flag updates, in which the kernel marks the PTE young or dirty. */
     private void takeFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!resolveFlagFault(mm, va, write)) {
             throw new RepError(
@@ -275,7 +303,8 @@ public final class AddressSpaces {
     }
 
     /**
-     * Handles the fault, if any, of a walker that cannot set young and dirty. Returns false if it would fault for ever.
+     * Handles the fault, if any, of a CPU or device that cannot set the access and dirty flags itself. Returns false if
+     * the access would fault for ever.
      */
     public boolean resolveFlagFault(int mm, @VpnNo int va, boolean write) {
         if (!permits(mm, va, write)) {
@@ -292,91 +321,107 @@ public final class AddressSpaces {
 
     /** Whether the page is PMD-mapped ({@code pmd_leaf}). */
     public boolean isPmdMapped(int mm, int va) {
-        int range = va >> order;
-        return order > 0 && range < vas >> order && (leaves[mm * leafBytes + (range >> 3)] & 1 << (range & 7)) != 0;
+        int range = va >> pmdOrder;
+        if (pmdOrder == 0 || range >= vas >> pmdOrder) {
+            return false;
+        }
+        return (pmdBitmap[bitmapIndex(mm, range)] & bitmapMask(range)) != 0;
+    }
+
+    /** The byte of {@link #pmdBitmap} that has the bit of a PMD-sized range. */
+    private int bitmapIndex(int mm, int range) {
+        return mm * bitmapBytesPerMm + (range >> 3);
+    }
+
+    /** The bit of a PMD-sized range within its byte. */
+    private static int bitmapMask(int range) {
+        return 1 << (range & 7);
     }
 
     /** Marks the PMD-sized range around the page as PMD-mapped or PTE-mapped. */
     public void setPmdMapped(int mm, int va, boolean value) {
-        int at = mm * leafBytes + (va >> order >> 3);
-        int bit = 1 << (va >> order & 7);
-        leafCount += (value ? 1 : 0) - ((leaves[at] & bit) != 0 ? 1 : 0);
-        leaves[at] = (byte) (value ? leaves[at] | bit : leaves[at] & ~bit);
+        int at = bitmapIndex(mm, va >> pmdOrder);
+        int bit = bitmapMask(va >> pmdOrder);
+        pmdCount += (value ? 1 : 0) - ((pmdBitmap[at] & bit) != 0 ? 1 : 0);
+        pmdBitmap[at] = (byte) (value ? pmdBitmap[at] | bit : pmdBitmap[at] & ~bit);
     }
 
     /** The number of PMD mappings of a folio in all address spaces. */
     public int pmdMappingsOf(@PfnNo int head) {
-        return leaves(head, /* migrating= */ false);
+        return countPmdsOf(head, /* withMigrationEntries= */ false);
     }
 
     /** The number of PMD mappings and PMD migration entries of a folio in all address spaces. */
     public int pmdEntriesOf(@PfnNo int head) {
-        return leaves(head, /* migrating= */ true);
+        return countPmdsOf(head, /* withMigrationEntries= */ true);
     }
 
-    private int leaves(@PfnNo int head, boolean migrating) {
+    private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
         int n = 0;
-        for (int mm = 0; mm < mms && leafCount > 0; mm++) {
-            for (int i = 0; i < leafBytes && tables.mayMap(mm, head); i++) {
-                for (int bits = leaves[mm * leafBytes + i] & 0xff; bits != 0; bits &= bits - 1) {
-                    int va = (i << 3 | Integer.numberOfTrailingZeros(bits)) << order;
-                    n += pmdEntriesOf(ptes[mm * vas + va], head, migrating) ? 1 : 0;
+        for (int mm = 0; mm < mms && pmdCount > 0; mm++) {
+            for (int i = 0; i < bitmapBytesPerMm && tables.mayMap(mm, head); i++) {
+                // Visits the set bits of the byte, from the lowest.
+                for (int bits = pmdBitmap[mm * bitmapBytesPerMm + i] & 0xff; bits != 0; bits &= bits - 1) {
+                    int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
+                    int va = range << pmdOrder;
+                    n += refersTo(ptes[mm * vas + va], head, withMigrationEntries) ? 1 : 0;
                 }
             }
         }
         return n;
     }
 
-    private static boolean pmdEntriesOf(long pte, @PfnNo int head, boolean migrating) {
+    private static boolean refersTo(long pte, @PfnNo int head, boolean withMigrationEntries) {
         boolean maps = PteCodec.isPresent(pte) && PteCodec.pfn(pte) == head;
-        return maps || (migrating && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head);
+        return maps || (withMigrationEntries && PteCodec.isMigration(pte) && PteCodec.migrationPfn(pte) == head);
     }
 
-    private int countLeaves(int from, int to) {
+    /** The number of bits set in the bytes of {@link #pmdBitmap} from {@code from} up to {@code to}, exclusive. */
+    private int countBits(int from, int to) {
         int n = 0;
         for (int i = from; i < to; i++) {
-            n += Integer.bitCount(leaves[i] & 0xff);
+            n += Integer.bitCount(pmdBitmap[i] & 0xff);
         }
         return n;
     }
 
     /** The size of the mapping in pages: 1, or the PMD size. */
     public int pages(int mm, @VpnNo int va) {
-        return isPmdMapped(mm, va) ? 1 << order : 1;
+        return isPmdMapped(mm, va) ? 1 << pmdOrder : 1;
     }
 
     /** Rounds a virtual page down to a PMD boundary. */
     public @VpnNo int pmdStart(@VpnNo int va) {
-        return Ids.vpn(va >> order << order);
+        return Ids.vpn(va >> pmdOrder << pmdOrder);
     }
 
     /** The first PTE from first to last that is not none, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
-        return first(mm, first, last, PteCounts.ALL);
+        return firstOfKinds(mm, first, last, PteCounts.ALL);
     }
 
-    private @VpnNo int first(int mm, int first, int last, int kinds) {
+    private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
         int base = mm * vas;
-        int at = tables.first(base + first, base + last, kinds);
+        int at = tables.firstOfKinds(base + first, base + last, kinds);
         return at <= base + last ? Ids.vpn(at - base) : Ids.NO_VPN;
     }
 
     /** The first swap entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstSwapped(int mm, int first, int last) {
-        return first(mm, first, last, PteCounts.SWAP_ONES);
+        return firstOfKinds(mm, first, last, PteCounts.SWAP_MASK);
     }
 
     /** The first present PTE or migration entry from first to last, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstWithPage(int mm, int first, int last) {
-        return first(mm, first, last, PteCounts.MAPPED_ONES | PteCounts.MIGRATION_ONES);
+        return firstOfKinds(mm, first, last, PteCounts.MAPPED_MASK | PteCounts.MIGRATION_MASK);
     }
 
     /** Whether some migration entry, of any address space, refers to the page. */
     public boolean anyMigration(@PfnNo int pfn) {
         int last = ptes.length - 1;
-        for (int at = tables.first(0, last, PteCounts.MIGRATION_ONES);
+        for (int at = tables.firstOfKinds(0, last, PteCounts.MIGRATION_MASK);
                 at <= last;
-                at = tables.first(at + 1, last, PteCounts.MIGRATION_ONES)) {
+                at = tables.firstOfKinds(at + 1, last, PteCounts.MIGRATION_MASK)) {
             if (PteCodec.migrationPfn(ptes[at]) == pfn) {
                 return true;
             }
@@ -435,7 +480,7 @@ public final class AddressSpaces {
         offsets.save(out);
         pins.save(out);
         pinFlags.save(out);
-        out.put(leaves);
+        out.put(pmdBitmap);
     }
 
     public void load(Snapshot.Reader in) {
@@ -445,15 +490,15 @@ public final class AddressSpaces {
         offsets.load(in);
         pins.load(in);
         pinFlags.load(in);
-        in.get(leaves);
-        tables.loaded();
-        leafCount = countLeaves(0, leaves.length);
+        in.get(pmdBitmap);
+        tables.rebuildAfterLoad();
+        pmdCount = countBits(0, pmdBitmap.length);
         for (int mm = 0; mm < mms; mm++) {
-            tagged[mm] = countTagged(mm);
+            mtePages[mm] = countMtePages(mm);
         }
     }
 
-    private int countTagged(int mm) {
+    private int countMtePages(int mm) {
         int n = 0;
         for (int va = 0; va < vas; va++) {
             n += VmaFlags.mte(vmas[mm * vas + va]) ? 1 : 0;
@@ -466,12 +511,12 @@ public final class AddressSpaces {
     /** Describes an inconsistent VMA or PTE counter, or returns an empty string. */
     public String miscounted() {
         for (int mm = 0; mm < mms; mm++) {
-            if (tagged[mm] != countTagged(mm)) {
-                return "mm " + mm + ": counts " + tagged[mm] + " VM_MTE pages, has " + countTagged(mm);
+            if (mtePages[mm] != countMtePages(mm)) {
+                return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
             }
         }
-        return leafCount == countLeaves(0, leaves.length)
+        return pmdCount == countBits(0, pmdBitmap.length)
                 ? tables.miscounted()
-                : "page tables: count " + leafCount + " PMD mappings, have " + countLeaves(0, leaves.length);
+                : "page tables: count " + pmdCount + " PMD mappings, have " + countBits(0, pmdBitmap.length);
     }
 }

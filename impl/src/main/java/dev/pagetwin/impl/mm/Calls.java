@@ -9,14 +9,19 @@ import dev.pagetwin.spec.id.VpnNo;
 import dev.pagetwin.spec.id.ZapReason;
 
 /**
- * The system call or page fault in progress in each address space, at most one. Unused fields are 0, so that equal
- * calls give equal snapshots.
+ * The system call or page fault that is in progress in each address space, at most one. A call that takes several steps
+ * keeps its local variables here between them.
+ *
+ * <p>Each field is an array indexed by address space, and the kinds of call share the fields. A method under
+ * "transitions" starts or advances one kind of call, and shows which fields that kind uses. A method under "queries"
+ * reads a field under the name that it has for that kind. Unused fields are 0, so that equal calls give equal
+ * snapshots.
  */
 public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
     public static final int MAX_TRIES = 3;
 
-    // The values of an mprotect's flag.
+    // The values of the field "flag" in an mprotect. See clearing() and sawUntagged().
     private static final byte CLEARING = 1;
     private static final byte SAW_UNTAGGED = 2;
 
@@ -27,16 +32,37 @@ public final class Calls {
     private static final @VpnNo int UNUSED_VPN = Ids.vpn(0);
 
     private final byte[] kind;
+
+    /** The next PTE, the start of the range, or the address of the fault. */
     private final @VpnNo int[] va;
+
+    /** The last PTE of the range. For mremap, the next PTE to move. */
     private final @VpnNo int[] last;
+
+    /** The ordinal of a zap's {@link ZapReason}. */
     private final byte[] reason;
+
+    /** The address space that a fork creates. */
     private final int[] child;
+
+    /** A boolean whose meaning depends on the kind of call, or one of the two values for an mprotect. */
     private final byte[] flag;
+
+    /** The source page of a COW fault, or the tag storage block that is being reserved. */
     private final @PfnNo int[] from;
+
+    /** The page on which the call holds a reference. */
     private final @PfnNo int[] page;
+
     private final @SlotNo int[] slot;
+
+    /** The destination of an mremap. */
     private final @VpnNo int[] to;
+
+    /** The old length of an mremap, or the failed attempts to reserve a block. */
     private final int[] len;
+
+    /** The new length of an mremap. */
     private final int[] size;
 
     /** The number of forks in progress, usually 0. */
@@ -185,6 +211,7 @@ public final class Calls {
         flag[mm] = (byte) (copied ? 1 : 0);
     }
 
+    /** Replaces the call in progress with one of this kind, whose other fields are all 0. */
     private void begin(int mm, CallKind value, @VpnNo int at) {
         forks += (value == CallKind.FORKING ? 1 : 0) - (is(mm, CallKind.FORKING) ? 1 : 0);
         kind[mm] = (byte) value.ordinal();
@@ -313,12 +340,12 @@ public final class Calls {
 
     /** Whether {@code mmap_lock} is held for writing. */
     public boolean writeLocked(int mm) {
-        boolean writes = switch (kind(mm)) {
+        boolean holdsWriteLock = switch (kind(mm)) {
             case ZAPPING -> reason(mm) != ZapReason.DONTNEED;
             case FORKING, PROTECTING, MOVING, COLLAPSING -> true;
             case NONE, COPYING, SWAPPING_IN, INSTALLING, POKING, RESERVING -> false;
         };
-        return writes || beingForked(mm);
+        return holdsWriteLock || beingForked(mm);
     }
 
     /** Whether a call in progress holds the page table lock of this PTE. */
@@ -330,30 +357,39 @@ public final class Calls {
     // ---- representation invariant
 
     /** Describes an invalid field of the call, or returns an empty string. */
-    public String malformed(int mm, Geometry g) {
+    public String malformed(int mm, Geometry geometry) {
         if (kind[mm] < 0 || kind[mm] >= KINDS.length || reason[mm] < 0 || reason[mm] >= REASONS.length) {
             return "the call is of no known kind";
         }
-        int max = is(mm, CallKind.RESERVING) ? MAX_TRIES : g.vas() + 1;
-        boolean inside = in(va[mm], g.vas())
-                && in(last[mm] + 1, g.vas() + 1)
-                && in(child[mm], g.mms())
-                && (in(flag[mm], 2) || sawUntagged(mm))
-                && in(from[mm], g.frames())
-                && in(page[mm] + 1, g.frames() + 1)
-                && in(slot[mm], g.slots())
-                && in(to[mm], g.vas())
-                && in(len[mm], max)
-                && in(size[mm], g.vas() + 1);
-        if (!inside) {
+        if (!argumentsAreInRange(mm, geometry)) {
             return "the call has an out-of-range argument";
         }
-        boolean moves = is(mm, CallKind.MOVING);
-        boolean counts = moves || is(mm, CallKind.RESERVING);
-        if (!moves && (last[mm] < 0 || to[mm] != 0 || (!counts && len[mm] != 0) || size[mm] != 0)) {
+        boolean isMremap = is(mm, CallKind.MOVING);
+        boolean usesLen = isMremap || is(mm, CallKind.RESERVING);
+        if (!isMremap && (last[mm] < 0 || to[mm] != 0 || (!usesLen && len[mm] != 0) || size[mm] != 0)) {
             return "the call has a field of an mremap";
         }
-        boolean blank = switch (kind(mm)) {
+        return unusedFieldsAreZero(mm) ? "" : "the call has a field that its kind does not use";
+    }
+
+    /** The fields {@link #last} and {@link #page} may also be -1, for "none". */
+    private boolean argumentsAreInRange(int mm, Geometry geometry) {
+        int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
+        return isIndex(va[mm], geometry.vas())
+                && isIndex(last[mm] + 1, geometry.vas() + 1)
+                && isIndex(child[mm], geometry.mms())
+                && (flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm))
+                && isIndex(from[mm], geometry.frames())
+                && isIndex(page[mm] + 1, geometry.frames() + 1)
+                && isIndex(slot[mm], geometry.slots())
+                && isIndex(to[mm], geometry.vas())
+                && isIndex(len[mm], lenLimit)
+                && isIndex(size[mm], geometry.vas() + 1);
+    }
+
+    /** Whether each field that the kind of call does not use is 0, and a call that must hold a page has one. */
+    private boolean unusedFieldsAreZero(int mm) {
+        return switch (kind(mm)) {
             case NONE -> va[mm] == 0 && last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && noPages(mm);
             case ZAPPING -> noChild(mm) && noFlag(mm) && noPages(mm);
             case FORKING -> last[mm] == 0 && noReason(mm) && noFlag(mm) && noPages(mm);
@@ -374,10 +410,9 @@ public final class Calls {
                         && page[mm] >= 0
                         && va[mm] == 0;
         };
-        return blank ? "" : "the call has a field that its kind does not use";
     }
 
-    private static boolean in(int value, int count) {
+    private static boolean isIndex(int value, int count) {
         return value >= 0 && value < count;
     }
 

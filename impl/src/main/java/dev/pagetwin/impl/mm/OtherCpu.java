@@ -7,10 +7,28 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.LongSupplier;
 
 /**
- * Another CPU that makes one access in the middle of one step. The specification's {@code PteRace} defines the moment.
+ * Simulates, without a second thread, another CPU that makes one access to a page in the middle of one step. The access
+ * is a load or a store, for which hardware marks the PTE, or a lockless read of the PTE, as in GUP-fast.
+ *
+ * <p>{@link PageTables} calls this class before each read and write of a PTE. It counts the relevant ones, and acts
+ * just before the one with the given number. That point is the <em>moment</em> of the race, as the specification's
+ * {@code PteRace} defines it. There are three cases:
+ *
+ * <ul>
+ *   <li>A load or store counts the step's reads, or its writes, of the PTE. At the moment it marks the PTE.
+ *   <li>A lockless reader with {@code beforeWrite} counts the step's writes to the PTE's contpte block. At the moment
+ *       the whole reader runs, inside the step.
+ *   <li>A lockless reader without {@code beforeWrite} starts first, and counts its own reads. At the moment the whole
+ *       step runs, inside the reader.
+ * </ul>
+ *
+ * <p>If the moment never comes, the one that would have run inside runs afterwards.
  */
 public final class OtherCpu {
-    /** A reader that has read the block so often while the writer is suspended is waiting for it. */
+    /**
+     * A reader inside a step may read its block about this many times. After that it is taken to be spinning until the
+     * step ends.
+     */
     private static final int READER_ATTEMPTS = 4;
 
     /** Ends a lockless reader that waits for the suspended step. Code that runs a reader must let this pass. */
@@ -27,26 +45,28 @@ public final class OtherCpu {
     }
 
     private final PageTables tables;
-    private final int block;
+    private final int contPtes;
     private final RacingAccess access;
     private final int mm;
     private final @VpnNo int va;
     private final boolean beforeWrite;
 
-    /** The accesses that are left until the moment; 0 once it has come. */
+    /** The reads or writes that are left until the moment; 0 once it has come. */
     private int countdown;
 
-    /** The reads that are left to a reader inside the step; 0 if none is running. */
+    /** How many more PTEs a reader inside the step may read; 0 if none is running. */
     private int readerBudget;
 
+    /** Whether the step has replaced the PTE with a PMD mapping. */
     private boolean pmdMapped;
+
     private LongSupplier step = () -> 0;
     private long result;
 
     /** @param number the number of the read or write before which the access comes, from 1 */
     public OtherCpu(PageTables tables, RacingAccess access, int mm, @VpnNo int va, boolean beforeWrite, int number) {
         this.tables = tables;
-        this.block = tables.block();
+        this.contPtes = tables.block();
         this.access = access;
         this.mm = mm;
         this.va = va;
@@ -61,7 +81,7 @@ public final class OtherCpu {
         tables.otherCpu = this;
         try {
             if (stepIsInsideReader()) {
-                read();
+                readLockless();
             } else {
                 result = step.getAsLong();
             }
@@ -69,13 +89,13 @@ public final class OtherCpu {
             tables.otherCpu = null;
         }
         if (!overlapped()) {
-            act();
+            runAtMoment();
         }
         reportBlock();
         return result;
     }
 
-    /** Whether the moment came. If not, no later one would. */
+    /** Whether the moment came. If not, the step is too short for this number, and for every higher one. */
     public boolean overlapped() {
         return countdown == 0;
     }
@@ -84,34 +104,37 @@ public final class OtherCpu {
         return access == RacingAccess.GUP && !beforeWrite;
     }
 
+    /** Called before each read of a PTE, by the step or by the reader. */
     void beforeRead(int readMm, int readVa) {
         if (readerBudget > 0 && --readerBudget == 0) {
             throw new ReaderWaits();
         }
         if (!beforeWrite && (access == RacingAccess.GUP || readMm == mm && readVa == va)) {
-            tick();
+            countDown();
         }
     }
 
+    /** Called before each write of a PTE by the step. */
     void beforeWrite(int writtenMm, int writtenVa) {
-        boolean counts = access == RacingAccess.GUP ? (writtenVa ^ va) < block : writtenVa == va;
-        if (writtenMm == mm && counts) {
-            report(writtenVa);
+        boolean inSameBlock = (writtenVa ^ va) < contPtes;
+        boolean isRelevant = access == RacingAccess.GUP ? inSameBlock : writtenVa == va;
+        if (writtenMm == mm && isRelevant) {
+            reportPte(writtenVa);
             if (beforeWrite) {
-                tick();
+                countDown();
             }
         }
     }
 
-    private void tick() {
+    private void countDown() {
         if (countdown > 0 && --countdown == 0) {
-            act();
+            runAtMoment();
         }
     }
 
-    private void act() {
+    private void runAtMoment() {
         if (access != RacingAccess.GUP) {
-            mark();
+            markPte();
         } else if (stepIsInsideReader()) {
             result = step.getAsLong();
         } else {
@@ -127,7 +150,7 @@ public final class OtherCpu {
         return access == RacingAccess.STORE ? PteCodec.hardwareDirty(pte) : PteCodec.mkYoung(pte);
     }
 
-    private void mark() {
+    private void markPte() {
         int index = tables.index(mm, va);
         long pte = updated(tables.words()[index], access);
         HardwareListener listener = tables.listener();
@@ -145,16 +168,16 @@ public final class OtherCpu {
     }
 
     private void readInsideStep() {
-        readerBudget = READER_ATTEMPTS * 2 * (block + 1);
+        readerBudget = READER_ATTEMPTS * 2 * (contPtes + 1);
         try {
-            read();
+            readLockless();
         } catch (ReaderWaits e) {
-            // It would succeed after the step, which is another moment's case.
+            // The reader would finish after the step. A race with a later moment covers that outcome.
         }
         readerBudget = 0;
     }
 
-    private void read() {
+    private void readLockless() {
         long pte = tables.getLockless(mm, va);
         HardwareListener listener = tables.listener();
         if (listener != null) {
@@ -162,13 +185,19 @@ public final class OtherCpu {
         }
     }
 
+    /**
+     * Tells the listener the value of each PTE in the contpte block, so that it can judge what a lockless reader
+     * returns.
+     */
     private void reportBlock() {
-        for (int i = va & -block; i < Math.min(tables.vas(), (va & -block) + block); i++) {
-            report(i);
+        int blockStart = va & -contPtes;
+        int blockEnd = Math.min(tables.vas(), blockStart + contPtes);
+        for (int i = blockStart; i < blockEnd; i++) {
+            reportPte(i);
         }
     }
 
-    private void report(int address) {
+    private void reportPte(int address) {
         HardwareListener listener = tables.listener();
         if (listener != null && access == RacingAccess.GUP) {
             listener.held(Ids.vpn(address), tables.words()[tables.at(mm, address)]);

@@ -11,8 +11,18 @@ import java.util.function.LongUnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page tables of all address spaces, with the generic PTE accessors. An architecture may override them,
- * transparently to core mm.
+ * The page tables of all address spaces, as one flat array of PTEs ({@link #words}), and Linux's generic PTE accessors.
+ * There are two layers:
+ *
+ * <ul>
+ *   <li>The public accessors, such as {@link #get} and {@link #set}, are what core mm calls. An architecture may
+ *       override them, as contpte does. Each includes the TLB flush that its caller in Linux would do.
+ *   <li>The protected primitives {@link #word}, {@link #write}, {@link #exchange} and {@link #compareAndExchange}
+ *       access one raw PTE. They give a racing {@link OtherCpu} its chance to act, and tell the hardware listener of
+ *       each write.
+ * </ul>
+ *
+ * <p>The model has no TLB. A flush is only reported to the listener.
  */
 public class PageTables {
     /** Flag for {@link #clearYoungDirtyAll}: clear the young bit. */
@@ -22,7 +32,7 @@ public class PageTables {
     public static final int DIRTY = 1 << 1;
 
     /** The number of PTEs that share one set of occupancy counters. */
-    public static final int BLOCK = 1 << PteCounts.BLOCK;
+    public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
     private static final int MAX_WORDS = 1 << 30;
@@ -35,13 +45,16 @@ public class PageTables {
      * Bounds on the PFNs that each address space has ever referred to, so that rmap walks skip most address spaces.
      * Every PTE write widens them.
      */
-    private final int[] lowest;
+    private final int[] lowestPfn;
 
-    private final int[] highest;
+    private final int[] highestPfn;
 
     private final int block;
     private Cpu cpu = Cpu.DEFAULT;
+
+    /** See {@link #racedYoungWrites()}. */
     private int racedYoungWrites;
+
     private @Nullable HardwareListener listener;
 
     /** The CPU that races with the current step, or null. */
@@ -56,10 +69,10 @@ public class PageTables {
         }
         words = new long[geometry.mms() * vas];
         counts = new PteCounts(words.length);
-        lowest = new int[geometry.mms()];
-        highest = new int[geometry.mms()];
-        Arrays.fill(lowest, Integer.MAX_VALUE);
-        Arrays.fill(highest, -1);
+        lowestPfn = new int[geometry.mms()];
+        highestPfn = new int[geometry.mms()];
+        Arrays.fill(lowestPfn, Integer.MAX_VALUE);
+        Arrays.fill(highestPfn, -1);
         block = geometry.cont();
     }
 
@@ -101,7 +114,7 @@ public class PageTables {
         return vas;
     }
 
-    /** {@code __ptep_get}. Another CPU may act before this, as before each of the three kinds of write. */
+    /** {@code __ptep_get}: reads a raw PTE. A racing CPU may act just before. */
     protected final long word(int mm, int va) {
         if (otherCpu != null) {
             otherCpu.beforeRead(mm, va);
@@ -122,7 +135,7 @@ public class PageTables {
         return store(mm, va, word);
     }
 
-    /** How often a young PTE has been overwritten in a step with a race. */
+    /** How often a valid, young PTE has been overwritten while another CPU was racing with the step. */
     protected final int racedYoungWrites() {
         return racedYoungWrites;
     }
@@ -138,30 +151,32 @@ public class PageTables {
 
     /** Changes a PTE in place with a {@code cmpxchg} loop, so that no hardware update is lost. */
     protected final void update(int mm, int va, LongUnaryOperator change) {
-        long was;
+        long oldValue;
         do {
-            was = word(mm, va);
-        } while (compareAndExchange(mm, va, was, change.applyAsLong(was)) != was);
+            oldValue = word(mm, va);
+        } while (compareAndExchange(mm, va, oldValue, change.applyAsLong(oldValue)) != oldValue);
     }
 
-    private long replace(int mm, int va, long word) {
+    /** Stores a PTE and updates the counters and PFN bounds. Returns the old PTE. */
+    private long storeUnreported(int mm, int va, long word) {
         int at = mm * vas + va;
-        long was = words[at];
+        long oldValue = words[at];
         words[at] = word;
         widenPfnBounds(mm, word);
-        counts.changed(at, was, word);
-        return was;
+        counts.changed(at, oldValue, word);
+        return oldValue;
     }
 
+    /** Stores a PTE and tells the listener. Returns the old PTE. */
     private long store(int mm, int va, long word) {
-        long was = replace(mm, va, word);
-        if (otherCpu != null && PteCodec.isValid(was) && PteCodec.isYoung(was)) {
+        long oldValue = storeUnreported(mm, va, word);
+        if (otherCpu != null && PteCodec.isValid(oldValue) && PteCodec.isYoung(oldValue)) {
             racedYoungWrites++;
         }
         if (listener != null) {
-            listener.pteWritten(mm, Ids.vpn(va), was, word);
+            listener.pteWritten(mm, Ids.vpn(va), oldValue, word);
         }
-        return was;
+        return oldValue;
     }
 
     /** Like {@link #flushed(int, int, int)}, but leaves the other CPUs alone. */
@@ -183,10 +198,13 @@ public class PageTables {
         }
     }
 
-    /** {@code ptep_clear_flush}, if the PTE is to map another page. */
+    /**
+     * Break-before-make: if a valid PTE is to be replaced by {@code next}, which maps another page, clears and flushes
+     * it first ({@code ptep_clear_flush}).
+     */
     protected final void breakFor(int mm, int va, long next) {
-        long was = word(mm, va);
-        if (PteCodec.isValid(was) && PteCodec.isValid(next) && !PteCodec.isSamePage(was, next)) {
+        long oldValue = word(mm, va);
+        if (PteCodec.isValid(oldValue) && PteCodec.isValid(next) && !PteCodec.isSamePage(oldValue, next)) {
             write(mm, va, PteCodec.NONE);
             flushed(mm, va, 1);
         }
@@ -198,14 +216,15 @@ public class PageTables {
     }
 
     private void widenPfnBounds(int mm, long word) {
-        int pfn = pfn(word);
+        int pfn = pfnOf(word);
         if (pfn >= 0) {
-            lowest[mm] = Math.min(lowest[mm], pfn);
-            highest[mm] = Math.max(highest[mm], pfn);
+            lowestPfn[mm] = Math.min(lowestPfn[mm], pfn);
+            highestPfn[mm] = Math.max(highestPfn[mm], pfn);
         }
     }
 
-    private static int pfn(long word) {
+    /** The PFN of a present PTE or migration entry, or -1. */
+    private static int pfnOf(long word) {
         if (PteCodec.isPresent(word)) {
             return PteCodec.pfn(word);
         }
@@ -214,7 +233,7 @@ public class PageTables {
 
     /** Whether the address space may have a present PTE or migration entry for the page. */
     public final boolean mayMap(int mm, @PfnNo int pfn) {
-        return pfn >= lowest[mm] && pfn <= highest[mm];
+        return pfn >= lowestPfn[mm] && pfn <= highestPfn[mm];
     }
 
     /** {@code ptep_get}. */
@@ -268,7 +287,7 @@ public class PageTables {
 
     /** {@code ptep_set_access_flags}: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
-        update(mm, va, was -> PteCodec.withFlagsOf(pte, was));
+        update(mm, va, oldValue -> PteCodec.withFlagsOf(pte, oldValue));
         flushed(mm, va, 1);
     }
 
@@ -286,7 +305,7 @@ public class PageTables {
 
     /** Clears flags in one PTE with a {@code cmpxchg} loop. */
     protected void clearFlags(int mm, int va, int flags) {
-        update(mm, va, was -> cleared(was, flags));
+        update(mm, va, oldValue -> cleared(oldValue, flags));
     }
 
     /** The PTE with {@code flags} cleared. */
@@ -349,15 +368,15 @@ public class PageTables {
 
     /** {@code set_pmd_at} or {@code pmd_clear}, including the caller's flush. Bypasses the PTE accessors. */
     final void setPmd(int mm, @VpnNo int va, int pages, long pmd) {
-        long was = words[at(mm, va)];
+        long oldValue = words[at(mm, va)];
         for (int i = 0; i < pages; i++) {
             if (otherCpu != null) {
                 otherCpu.beforePmdWrite(mm, va + i);
             }
-            replace(mm, va + i, PteCodec.ofPmd(pmd, i));
+            storeUnreported(mm, va + i, PteCodec.ofPmd(pmd, i));
         }
         if (listener != null) {
-            listener.pmdWritten(mm, va, was, pmd);
+            listener.pmdWritten(mm, va, oldValue, pmd);
         }
         flushed(mm, va, pages);
     }
@@ -371,23 +390,29 @@ public class PageTables {
 
     /** Clears all page tables of an address space. */
     public final void remove(int mm) {
-        lowest[mm] = Integer.MAX_VALUE;
-        highest[mm] = -1;
-        int end = at(mm, 0) + vas;
-        for (int at = first(at(mm, 0), end - 1, PteCounts.ALL); at < end; at = first(at, end - 1, PteCounts.ALL)) {
+        lowestPfn[mm] = Integer.MAX_VALUE;
+        highestPfn[mm] = -1;
+        int last = at(mm, vas - 1);
+        int at = firstOfKinds(at(mm, 0), last, PteCounts.ALL);
+        while (at <= last) {
             counts.changed(at, words[at], PteCodec.NONE);
             words[at] = PteCodec.NONE;
+            at = firstOfKinds(at, last, PteCounts.ALL);
         }
     }
 
     // ---- PTEs of a kind
 
-    /** The index of the first PTE of one of these kinds in the range, or {@code last + 1}. */
-    final int first(int from, int last, int kinds) {
-        for (int at = counts.next(from, last, kinds); at <= last; at = counts.next(at, last, kinds)) {
-            int end = Math.min(last, at | (1 << PteCounts.BLOCK) - 1);
+    /**
+     * The index of the first PTE in the range whose kind is in the set {@code kinds} (see {@link PteCounts}), or
+     * {@code last + 1}.
+     */
+    final int firstOfKinds(int from, int last, int kinds) {
+        for (int at = counts.skipEmptyBlocks(from, last, kinds); at <= last; at = counts.skipEmptyBlocks(at, last, kinds)) {
+            int lastOfBlock = at | (BLOCK - 1);
+            int end = Math.min(last, lastOfBlock);
             for (; at <= end; at++) {
-                if ((kinds >> PteCounts.kind(words[at]) & 1) != 0) {
+                if ((kinds & (1 << PteCounts.kind(words[at]))) != 0) {
                     return at;
                 }
             }
@@ -400,22 +425,22 @@ public class PageTables {
      * {@code now}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped PFNs
      * to {@link #widenPfnBounds}.
      */
-    public final void changedAll(int at, long was, long now, int count) {
-        counts.moved(at, PteCounts.kind(was), PteCounts.kind(now), count);
+    public final void changedAll(int at, long oldValue, long now, int count) {
+        counts.changeKind(at, PteCounts.kind(oldValue), PteCounts.kind(now), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
     public final void widenPfnBounds(int mm, @PfnNo int first, int count) {
         if (count > 0) {
-            lowest[mm] = Math.min(lowest[mm], first);
-            highest[mm] = Math.max(highest[mm], first + count - 1);
+            lowestPfn[mm] = Math.min(lowestPfn[mm], first);
+            highestPfn[mm] = Math.max(highestPfn[mm], first + count - 1);
         }
     }
 
     /** Widens the address space's PFN bounds to include those of {@code other}. */
     public final void inheritPfnBounds(int mm, int other) {
-        lowest[mm] = Math.min(lowest[mm], lowest[other]);
-        highest[mm] = Math.max(highest[mm], highest[other]);
+        lowestPfn[mm] = Math.min(lowestPfn[mm], lowestPfn[other]);
+        highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
     }
 
     /** The index of a PTE in {@link #words}. */
@@ -424,17 +449,17 @@ public class PageTables {
     }
 
     /** Rebuilds derived state after loading a snapshot. */
-    final void loaded() {
+    final void rebuildAfterLoad() {
         counts.recount(words);
-        Arrays.fill(lowest, 0);
-        Arrays.fill(highest, Integer.MAX_VALUE);
+        Arrays.fill(lowestPfn, 0);
+        Arrays.fill(highestPfn, Integer.MAX_VALUE);
     }
 
     /** Describes an inconsistent PTE counter or PFN bound, or returns an empty string. */
     public final String miscounted() {
         for (int at = 0; at < words.length; at++) {
-            int pfn = pfn(words[at]);
-            if (pfn >= 0 && (pfn < lowest[at / vas] || pfn > highest[at / vas])) {
+            int pfn = pfnOf(words[at]);
+            if (pfn >= 0 && (pfn < lowestPfn[at / vas] || pfn > highestPfn[at / vas])) {
                 return "mm " + at / vas + ": refers to pfn " + pfn + ", outside its PFN bounds";
             }
         }

@@ -81,9 +81,12 @@ public final class PteCodec {
     private static final long DIRTY = 1L << 55;
     private static final long SPECIAL = 1L << 56;
     private static final long PROT_NONE = 1L << 58;
-    private static final long WAITS = 1L << 60;
+    private static final long FAULT_ON_ACCESS = 1L << 60;
 
+    /** The bits that every new present PTE has. */
     private static final long EVERY_PRESENT = PAGE | INNER_SHAREABLE | AF | NOT_GLOBAL | NO_EXEC;
+
+    /** All bits that a present PTE may have, except that of the zero page. */
     private static final long PRESENT_FIELDS = VALID
             | EVERY_PRESENT
             | ATTR_MASK
@@ -94,7 +97,7 @@ public final class PteCodec {
             | CONT
             | DIRTY
             | PROT_NONE
-            | WAITS;
+            | FAULT_ON_ACCESS;
 
     private static final int TYPE_SHIFT = 3;
     private static final long TYPE_MASK = 31;
@@ -119,7 +122,11 @@ public final class PteCodec {
         if (prot == Prot.NONE) {
             return word | PROT_NONE | RDONLY;
         }
-        return word | VALID | USER | (prot == Prot.RO ? RDONLY : DBM | (dirty ? 0 : RDONLY));
+        if (prot == Prot.RO) {
+            return word | VALID | USER | RDONLY;
+        }
+        // A writable PTE is RDONLY for as long as it is clean.
+        return word | VALID | USER | DBM | (dirty ? 0 : RDONLY);
     }
 
     /** Whether the PTE maps a refcounted page, which excludes the zero page. */
@@ -166,14 +173,17 @@ public final class PteCodec {
 
     /** {@code pte_mkdirty}. Leaves the access flag unchanged, and clears {@code PTE_CONT}. */
     public static long mkDirty(long pte) {
-        long open = (pte & DBM) == 0 ? pte : pte & ~RDONLY;
-        return (open | DIRTY) & ~CONT;
+        long hardwareWritable = (pte & DBM) == 0 ? pte : pte & ~RDONLY;
+        return (hardwareWritable | DIRTY) & ~CONT;
     }
 
     /** {@code pte_mkclean}. */
     public static long clean(long pte) {
-        long kept = pte & (CONT | WAITS);
-        return isPresent(pte) ? kept | aged(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte) : pte;
+        if (!isPresent(pte)) {
+            return pte;
+        }
+        long kept = pte & (CONT | FAULT_ON_ACCESS);
+        return kept | withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte);
     }
 
     /** {@code pte_wrprotect}. Preserves dirty and young, and clears {@code PTE_CONT}. */
@@ -186,12 +196,12 @@ public final class PteCodec {
 
     /** {@code PAGE_FAULT_ON_ACCESS}: makes the PTE {@code PROT_NONE} until its page has tag storage. */
     public static long waiting(long pte) {
-        return WAITS | aged(present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte)), pte);
+        return FAULT_ON_ACCESS | withAccessFlagOf(present(pfn(pte), Prot.NONE, isTagged(pte), isDirty(pte)), pte);
     }
 
     /** {@code fault_on_access_pte}. */
     public static boolean isWaiting(long pte) {
-        return isMapped(pte) && (pte & WAITS) != 0;
+        return isMapped(pte) && (pte & FAULT_ON_ACCESS) != 0;
     }
 
     // ---- access flag
@@ -217,7 +227,7 @@ public final class PteCodec {
     }
 
     /** The PTE with its access flag copied from another PTE. */
-    private static long aged(long pte, long other) {
+    private static long withAccessFlagOf(long pte, long other) {
         return isYoung(other) ? pte : mkOld(pte);
     }
 
@@ -357,7 +367,7 @@ public final class PteCodec {
 
     /** Advances the offset of a non-exclusive swap entry by {@code places}, and optionally marks it exclusive. */
     public static long swapAfter(long pte, int places, boolean exclusive) {
-        return pte + ((long) places << OFFSET_SHIFT) | (exclusive ? SWAP_EXCLUSIVE : 0);
+        return (pte + ((long) places << OFFSET_SHIFT)) | (exclusive ? SWAP_EXCLUSIVE : 0);
     }
 
     /** The type of a swap or migration entry. */
@@ -419,28 +429,31 @@ public final class PteCodec {
 
     // ---- representation invariant
 
-    /** Describes why the PTE is malformed, or returns an empty string. */
+    /**
+     * Describes why the PTE is malformed, or returns an empty string. A PTE is well formed if decoding and encoding it
+     * again gives the same value.
+     */
     public static String malformed(long pte) {
         if (pte == NONE) {
             return "";
         }
         if (isMigration(pte)) {
-            boolean own = pte == migration(migrationPfn(pte), swapType(pte), migrationDirty(pte));
-            return own ? "" : "a migration entry has invalid bits set";
+            boolean wellFormed = pte == migration(migrationPfn(pte), swapType(pte), migrationDirty(pte));
+            return wellFormed ? "" : "a migration entry has invalid bits set";
         }
         if (isZero(pte)) {
-            boolean own = pte == zero(prot(pte) != Prot.NONE, isTagged(pte));
-            return own ? "" : "a zero page PTE has invalid bits set";
+            boolean wellFormed = pte == zero(prot(pte) != Prot.NONE, isTagged(pte));
+            return wellFormed ? "" : "a zero page PTE has invalid bits set";
         }
         if (!isPresent(pte)) {
-            boolean own = pte == swap(swapType(pte), swapOffset(pte), swapExclusive(pte));
-            return own ? "" : "a swap entry has invalid bits set";
+            boolean wellFormed = pte == swap(swapType(pte), swapOffset(pte), swapExclusive(pte));
+            return wellFormed ? "" : "a swap entry has invalid bits set";
         }
         if ((pte & ~PRESENT_FIELDS) != 0) {
             return "a present PTE has invalid bits set";
         }
-        long own = aged(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte)
-                | (prot(pte) == Prot.NONE ? pte & WAITS : 0);
-        return (isCont(pte) ? withoutCont(pte) : pte) == own ? "" : "a present PTE's bits contradict each other";
+        long reencoded = withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte)
+                | (prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0);
+        return (isCont(pte) ? withoutCont(pte) : pte) == reencoded ? "" : "a present PTE's bits contradict each other";
     }
 }

@@ -4,28 +4,38 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 
 /**
- * Counts PTEs by kind, per block of 512 PTEs and per group of 128 blocks, so that scans skip empty ranges.
- * {@link PageTables} reports every write; {@code RepCheck} recounts.
+ * Counts the PTEs of each kind (mapped, swap entry, migration entry), so that a scan of the page tables can skip ranges
+ * without the kind that it looks for. There are counters for each <em>block</em> of 512 PTEs, and for each
+ * <em>group</em> of 128 blocks. {@link PageTables} reports every write, and {@code RepCheck} recounts.
+ *
+ * <p>Each block or group has four consecutive counters, indexed by kind. The one for {@link #EMPTY} is updated like the
+ * others, to save a branch, but means nothing and is never read. Throughout, {@code at} is the index of a PTE.
  */
 final class PteCounts {
+    /** The kind of {@code pte_none}. */
+    private static final int EMPTY = 0;
+
     /** A present PTE, including the zero page. */
     static final int MAPPED = 1;
 
     static final int SWAP = 2;
     static final int MIGRATION = 3;
 
-    /** Bit masks of PTE kinds. */
-    static final int MAPPED_ONES = 1 << MAPPED;
+    /** With the masks below, forms the sets of kinds that a scan looks for. */
+    static final int MAPPED_MASK = 1 << MAPPED;
 
-    static final int SWAP_ONES = 1 << SWAP;
-    static final int MIGRATION_ONES = 1 << MIGRATION;
-    static final int ALL = MAPPED_ONES | SWAP_ONES | MIGRATION_ONES;
+    static final int SWAP_MASK = 1 << SWAP;
+    static final int MIGRATION_MASK = 1 << MIGRATION;
+    static final int ALL = MAPPED_MASK | SWAP_MASK | MIGRATION_MASK;
 
     /** log2 of the PTEs per block. */
-    static final int BLOCK = 9;
+    static final int BLOCK_SHIFT = 9;
 
-    private static final int GROUP = 16;
-    private static final int KINDS = 2;
+    /** log2 of the PTEs per group. */
+    private static final int GROUP_SHIFT = 16;
+
+    /** log2 of the counters per block or group. */
+    private static final int KIND_BITS = 2;
 
     private final short[] blocks;
     private final int[] groups;
@@ -34,13 +44,15 @@ final class PteCounts {
     private @MonotonicNonNull PteCounts recounted;
 
     PteCounts(int words) {
-        blocks = new short[((words - 1 >> BLOCK) + 1) << KINDS];
-        groups = new int[((words - 1 >> GROUP) + 1) << KINDS];
+        int blockCount = ((words - 1) >> BLOCK_SHIFT) + 1;
+        int groupCount = ((words - 1) >> GROUP_SHIFT) + 1;
+        blocks = new short[blockCount << KIND_BITS];
+        groups = new int[groupCount << KIND_BITS];
     }
 
     static int kind(long word) {
         if (word == PteCodec.NONE) {
-            return 0;
+            return EMPTY;
         }
         if (PteCodec.isMapped(word)) {
             return MAPPED;
@@ -49,18 +61,18 @@ final class PteCounts {
     }
 
     /** Accounts for a PTE write. */
-    void changed(int at, long was, long now) {
-        int from = kind(was);
-        int to = kind(now);
+    void changed(int at, long oldPte, long newPte) {
+        int from = kind(oldPte);
+        int to = kind(newPte);
         if (from != to) {
-            moved(at, from, to, 1);
+            changeKind(at, from, to, 1);
         }
     }
 
     /** Accounts for {@code count} PTEs of one block changing kind. */
-    void moved(int at, int from, int to, int count) {
-        int block = at >> BLOCK << KINDS;
-        int group = at >> GROUP << KINDS;
+    void changeKind(int at, int from, int to, int count) {
+        int block = (at >> BLOCK_SHIFT) << KIND_BITS;
+        int group = (at >> GROUP_SHIFT) << KIND_BITS;
         blocks[block | from] -= (short) count;
         blocks[block | to] += (short) count;
         groups[group | from] -= count;
@@ -71,33 +83,33 @@ final class PteCounts {
     void recount(long[] words) {
         Arrays.fill(blocks, (short) 0);
         Arrays.fill(groups, 0);
-        for (int from = 0; from < words.length; from += 1 << BLOCK) {
+        for (int from = 0; from < words.length; from += 1 << BLOCK_SHIFT) {
             int mapped = 0;
             int swapped = 0;
             int migrating = 0;
-            int end = Math.min(words.length, from + (1 << BLOCK));
+            int end = Math.min(words.length, from + (1 << BLOCK_SHIFT));
             for (int at = from; at < end; at++) {
                 int kind = kind(words[at]);
                 mapped += kind == MAPPED ? 1 : 0;
                 swapped += kind == SWAP ? 1 : 0;
                 migrating += kind == MIGRATION ? 1 : 0;
             }
-            moved(from, 0, MAPPED, mapped);
-            moved(from, 0, SWAP, swapped);
-            moved(from, 0, MIGRATION, migrating);
+            changeKind(from, EMPTY, MAPPED, mapped);
+            changeKind(from, EMPTY, SWAP, swapped);
+            changeKind(from, EMPTY, MIGRATION, migrating);
         }
     }
 
     /** The first index from {@code from} whose block has one of these kinds, or {@code end + 1}. */
-    int next(int from, int end, int kinds) {
+    int skipEmptyBlocks(int from, int end, int kinds) {
         int at = from;
         while (at <= end) {
-            int group = at >> GROUP << KINDS;
-            int block = at >> BLOCK << KINDS;
-            if (!has(groups[group | MAPPED], groups[group | SWAP], groups[group | MIGRATION], kinds)) {
-                at = (at >> GROUP) + 1 << GROUP;
-            } else if (!has(blocks[block | MAPPED], blocks[block | SWAP], blocks[block | MIGRATION], kinds)) {
-                at = (at >> BLOCK) + 1 << BLOCK;
+            int group = (at >> GROUP_SHIFT) << KIND_BITS;
+            int block = (at >> BLOCK_SHIFT) << KIND_BITS;
+            if (!hasAnyOf(groups[group | MAPPED], groups[group | SWAP], groups[group | MIGRATION], kinds)) {
+                at = ((at >> GROUP_SHIFT) + 1) << GROUP_SHIFT;
+            } else if (!hasAnyOf(blocks[block | MAPPED], blocks[block | SWAP], blocks[block | MIGRATION], kinds)) {
+                at = ((at >> BLOCK_SHIFT) + 1) << BLOCK_SHIFT;
             } else {
                 return at;
             }
@@ -105,25 +117,26 @@ final class PteCounts {
         return end + 1;
     }
 
-    private static boolean has(int mapped, int swap, int migration, int kinds) {
-        return ((kinds & MAPPED_ONES) != 0 && mapped != 0)
-                || ((kinds & SWAP_ONES) != 0 && swap != 0)
-                || ((kinds & MIGRATION_ONES) != 0 && migration != 0);
+    /** Whether one of the three counters is not 0 and its kind is in the set {@code kinds}. */
+    private static boolean hasAnyOf(int mapped, int swap, int migration, int kinds) {
+        return ((kinds & MAPPED_MASK) != 0 && mapped != 0)
+                || ((kinds & SWAP_MASK) != 0 && swap != 0)
+                || ((kinds & MIGRATION_MASK) != 0 && migration != 0);
     }
 
     /** Describes an inconsistent counter, or returns an empty string. */
     String malformed(long[] words) {
-        PteCounts own = recounted == null ? new PteCounts(words.length) : recounted;
-        recounted = own;
-        own.recount(words);
+        PteCounts recount = recounted == null ? new PteCounts(words.length) : recounted;
+        recounted = recount;
+        recount.recount(words);
         for (int i = 0; i < blocks.length; i++) {
-            if ((i & 3) != 0 && blocks[i] != own.blocks[i]) {
-                return "block " + (i >> KINDS) + " of the page tables: counts " + blocks[i] + ", has " + own.blocks[i];
+            if (i % (1 << KIND_BITS) != EMPTY && blocks[i] != recount.blocks[i]) {
+                return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has " + recount.blocks[i];
             }
         }
         for (int i = 0; i < groups.length; i++) {
-            if ((i & 3) != 0 && groups[i] != own.groups[i]) {
-                return "group " + (i >> KINDS) + " of the page tables: counts " + groups[i] + ", has " + own.groups[i];
+            if (i % (1 << KIND_BITS) != EMPTY && groups[i] != recount.groups[i]) {
+                return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has " + recount.groups[i];
             }
         }
         return "";

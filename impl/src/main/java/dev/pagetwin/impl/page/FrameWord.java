@@ -1,12 +1,16 @@
 package dev.pagetwin.impl.page;
 
 /**
- * Fast-path operations on the packed {@code struct page} of {@link FrameWords}: one comparison tests several fields,
- * and one addition updates them. Predicates accept only the common case; otherwise callers fall back to {@link Frames}.
+ * Tests and updates a <em>word</em>, the packed {@code struct page} that {@link FrameWords} lays out, for the fast
+ * loops of the bulk operations. One comparison tests several fields, and one addition changes both counts. A predicate
+ * accepts only the common case. For any other, the caller falls back to {@link Frames}.
  */
 public final class FrameWord {
     static final int ALLOCATED = 1;
+
+    /** A migration destination has replaced the folio. */
     static final int MOVED = 1 << 1;
+
     static final int DIRTY = 1 << 2;
     static final int WRITEBACK = 1 << 3;
     static final int MTE_TAGGED = 1 << 4;
@@ -20,18 +24,21 @@ public final class FrameWord {
     public static final long UNUSED = 0;
 
     /** One reference and one mapping. */
-    private static final long ONE = FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
+    private static final long ONE_OF_EACH_COUNT = FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
 
     /** All bits of a count but the lowest: one of them is set if there are two or more. */
-    private static final long REFERENCES = 0xfeL << FrameWords.REFERENCES;
+    private static final long SEVERAL_REFERENCES = 0xfeL << FrameWords.REFCOUNT_SHIFT;
 
-    private static final long MAPPINGS = 0xfeL << FrameWords.MAPPINGS;
+    private static final long SEVERAL_MAPPINGS = 0xfeL << FrameWords.MAPCOUNT_SHIFT;
 
     /** The top bit of each count. While both are clear, a change by one stays within the packed fields. */
-    private static final long MANY = 0x80L << FrameWords.REFERENCES | 0x80L << FrameWords.MAPPINGS;
+    private static final long COUNT_TOP_BITS = 0x80L << FrameWords.REFCOUNT_SHIFT | 0x80L << FrameWords.MAPCOUNT_SHIFT;
 
-    private static final long ALONE = FrameWords.ORDER | FrameWords.SLOT;
-    private static final long PRIVATE = ALONE | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
+    /** The fields that are all 0 for an order-0 page outside the swap cache. */
+    private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
+
+    /** The fields that {@link #isPrivate} tests. Apart from the two counts, they must be 0. */
+    private static final long PRIVATE_MASK = LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
     private FrameWord() {}
 
@@ -39,34 +46,37 @@ public final class FrameWord {
 
     /** The mask for {@link #canShare}. Requires {@code PG_mte_tagged} if the new PTE allows tag access. */
     public static long shareMask(boolean exposesTags) {
-        return FrameWords.ORDER | MANY | (exposesTags ? MTE_TAGGED : 0);
+        return FrameWords.ORDER | COUNT_TOP_BITS | (exposesTags ? MTE_TAGGED : 0);
     }
 
-    /** Whether an order-0 page can gain a mapping without count overflow or tag initialisation. */
-    public static boolean canShare(long word, long sharing) {
-        return (word & sharing) == (sharing & MTE_TAGGED);
+    /**
+     * Whether the page is order-0 and can gain a mapping without count overflow or tag initialisation. Of the bits in
+     * the mask, only {@code PG_mte_tagged} must be set, and the others must be clear.
+     */
+    public static boolean canShare(long word, long shareMask) {
+        return (word & shareMask) == (shareMask & MTE_TAGGED);
     }
 
     /** Adds a reference and a mapping, and clears {@code PageAnonExclusive}. */
     public static long shared(long word) {
-        return (word & ~(long) ANON_EXCLUSIVE) + ONE;
+        return (word & ~(long) ANON_EXCLUSIVE) + ONE_OF_EACH_COUNT;
     }
 
-    // ---- unmapped
+    // ---- zap
 
     /** Whether the page is order-0, outside the swap cache, and referenced only by one PTE. */
     public static boolean isSole(long word) {
-        return (word & (ALONE | FrameWords.COUNTS)) == ONE;
+        return (word & (LARGE_OR_CACHED | FrameWords.COUNTS)) == ONE_OF_EACH_COUNT;
     }
 
     /** Whether the page is order-0, outside the swap cache, and mapped several times, with both counts below 128. */
     public static boolean isShared(long word) {
-        return (word & (ALONE | MANY)) == 0 && (word & REFERENCES) != 0 && (word & MAPPINGS) != 0;
+        return (word & (LARGE_OR_CACHED | COUNT_TOP_BITS)) == 0 && (word & SEVERAL_REFERENCES) != 0 && (word & SEVERAL_MAPPINGS) != 0;
     }
 
     /** Drops a reference and a mapping of a shared anonymous page. */
     public static long unshared(long word) {
-        return word - ONE;
+        return word - ONE_OF_EACH_COUNT;
     }
 
     // ---- mprotect
@@ -81,12 +91,12 @@ public final class FrameWord {
         return (word & requiredBits) == (requiredBits & (MTE_TAGGED | ANON_EXCLUSIVE));
     }
 
-    // ---- new
+    // ---- new pages
 
     /** The state of a new page with one mapping. */
     public static long mapped(boolean exclusive, boolean dirty, int data) {
         long flags = ALLOCATED | (exclusive ? ANON_EXCLUSIVE : 0) | (dirty ? DIRTY : 0);
-        return flags | ONE | (long) data << FrameWords.DATA_AT;
+        return flags | ONE_OF_EACH_COUNT | (long) data << FrameWords.DATA_SHIFT;
     }
 
     /** Sets {@code PG_mte_tagged} and {@code PG_mte_lock}. */
@@ -104,11 +114,11 @@ public final class FrameWord {
         return (word & ALLOCATED) == 0;
     }
 
-    // ---- swapped
+    // ---- swap-out
 
     /** Whether the page is order-0, unlocked, swappable and referenced only by one PTE. */
     public static boolean isPrivate(long word) {
-        return (word & PRIVATE) == ONE;
+        return (word & PRIVATE_MASK) == ONE_OF_EACH_COUNT;
     }
 
     /** {@code PageAnonExclusive}. */
@@ -118,6 +128,6 @@ public final class FrameWord {
 
     /** The page's data. */
     public static int data(long word) {
-        return (int) (word >>> FrameWords.DATA_AT) & 15;
+        return (int) (word >>> FrameWords.DATA_SHIFT) & 15;
     }
 }

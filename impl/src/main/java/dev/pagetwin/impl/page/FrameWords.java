@@ -27,140 +27,156 @@ final class FrameWords {
     /** The highest slot that fits in the field. */
     static final int LAST_SLOT = (1 << 28) - 2;
 
-    static final int REFERENCES = 20;
-    static final int MAPPINGS = 28;
-    static final long ONE_REFERENCE = 1L << REFERENCES;
-    static final long ONE_MAPPING = 1L << MAPPINGS;
-    static final long FLAGS = 0xff;
-    static final long ORDER = 0xfL << 8;
-    static final int LOCK_AT = 12;
-    static final long LOCK = 7L << LOCK_AT;
-    static final int DATA_AT = 16;
-    static final long DATA = 0xfL << DATA_AT;
-    static final long COUNTS = 0xffffL << REFERENCES;
-    static final int SLOT_AT = 36;
-    static final long SLOT = -1L << SLOT_AT;
+    /**
+     * The position of {@code _refcount}. As the argument {@code countShift}, this or {@link #MAPCOUNT_SHIFT} selects a
+     * count.
+     */
+    static final int REFCOUNT_SHIFT = 20;
 
+    static final int MAPCOUNT_SHIFT = 28;
+    static final long ONE_REFERENCE = 1L << REFCOUNT_SHIFT;
+    static final long ONE_MAPPING = 1L << MAPCOUNT_SHIFT;
+    static final long FLAGS = 0xff;
+    static final int ORDER_SHIFT = 8;
+    static final long ORDER = 0xfL << ORDER_SHIFT;
+    static final int LOCK_SHIFT = 12;
+    static final long LOCK = 7L << LOCK_SHIFT;
+    static final int DATA_SHIFT = 16;
+    static final long DATA = 0xfL << DATA_SHIFT;
+    static final long COUNTS = 0xffffL << REFCOUNT_SHIFT;
+    static final int SLOT_SHIFT = 36;
+    static final long SLOT = -1L << SLOT_SHIFT;
+
+    /** The mask of a count's field. As the field's value, it means that the count is in an overflow map. */
     private static final int OVERFLOWED = 255;
 
+    private static final int[] COUNT_SHIFTS = {REFCOUNT_SHIFT, MAPCOUNT_SHIFT};
+
     final long[] words;
-    private final IntIntHashMap references = new IntIntHashMap();
-    private final IntIntHashMap mappings = new IntIntHashMap();
+
+    /** By PFN, the refcounts that do not fit in their field: negative, or at least {@link #OVERFLOWED}. */
+    private final IntIntHashMap overflowedRefcounts = new IntIntHashMap();
+
+    private final IntIntHashMap overflowedMapcounts = new IntIntHashMap();
 
     /** The number of frames in large folios. */
-    private int large;
+    private int largeFrames;
 
     FrameWords(int n) {
         words = new long[n];
     }
 
-    int order(int i) {
-        return (int) (words[i] >>> 8) & 15;
+    int order(int pfn) {
+        return (int) ((words[pfn] & ORDER) >>> ORDER_SHIFT);
     }
 
-    void setOrder(int i, int value) {
-        large += (value == 0 ? 0 : 1) - (order(i) == 0 ? 0 : 1);
-        words[i] = words[i] & ~ORDER | (long) value << 8;
+    void setOrder(int pfn, int value) {
+        largeFrames += (value == 0 ? 0 : 1) - (order(pfn) == 0 ? 0 : 1);
+        words[pfn] = (words[pfn] & ~ORDER) | ((long) value << ORDER_SHIFT);
     }
 
     /** Whether every frame has order 0. */
     boolean noneLarge() {
-        return large == 0;
+        return largeFrames == 0;
     }
 
-    int lock(int i) {
-        return (int) (words[i] >>> LOCK_AT) & 7;
+    int lock(int pfn) {
+        return (int) ((words[pfn] & LOCK) >>> LOCK_SHIFT);
     }
 
-    void setLock(int i, int value) {
-        words[i] = words[i] & ~LOCK | (long) value << LOCK_AT;
+    void setLock(int pfn, int value) {
+        words[pfn] = (words[pfn] & ~LOCK) | ((long) value << LOCK_SHIFT);
     }
 
-    int data(int i) {
-        return (int) (words[i] >>> DATA_AT) & 15;
+    int data(int pfn) {
+        return (int) ((words[pfn] & DATA) >>> DATA_SHIFT);
     }
 
-    void setData(int i, int value) {
-        words[i] = words[i] & ~DATA | (long) value << DATA_AT & DATA;
+    void setData(int pfn, int value) {
+        words[pfn] = (words[pfn] & ~DATA) | (((long) value << DATA_SHIFT) & DATA);
     }
 
     /** The slot, or {@link Ids#NO_SLOT}. */
-    int slot(int i) {
-        return (int) (words[i] >>> SLOT_AT) - 1;
+    int slot(int pfn) {
+        return (int) (words[pfn] >>> SLOT_SHIFT) - 1;
     }
 
-    void setSlot(int i, int value) {
-        words[i] = words[i] & ~SLOT | value + 1L << SLOT_AT;
+    void setSlot(int pfn, int value) {
+        words[pfn] = (words[pfn] & ~SLOT) | ((value + 1L) << SLOT_SHIFT);
     }
 
-    boolean has(int i, int flag) {
-        return (words[i] & flag) != 0;
+    boolean has(int pfn, int flag) {
+        return (words[pfn] & flag) != 0;
     }
 
-    void set(int i, int flag, boolean value) {
-        words[i] = value ? words[i] | flag : words[i] & ~(long) flag;
+    void set(int pfn, int flag, boolean value) {
+        words[pfn] = value ? words[pfn] | flag : words[pfn] & ~(long) flag;
     }
 
     // ---- counts
 
-    private IntIntHashMap wide(int countShift) {
-        return countShift == REFERENCES ? references : mappings;
+    private IntIntHashMap overflowMap(int countShift) {
+        return countShift == REFCOUNT_SHIFT ? overflowedRefcounts : overflowedMapcounts;
     }
 
-    int count(int i, int countShift) {
-        int n = (int) (words[i] >>> countShift) & OVERFLOWED;
-        return n == OVERFLOWED ? wide(countShift).get(i) : n;
+    int count(int pfn, int countShift) {
+        int n = (int) (words[pfn] >>> countShift) & OVERFLOWED;
+        return n == OVERFLOWED ? overflowMap(countShift).get(pfn) : n;
     }
 
-    void setCount(int i, int countShift, int value) {
-        long others = words[i] & ~((long) OVERFLOWED << countShift);
-        if (hasOverflowed(i, countShift)) {
-            wide(countShift).removeKey(i);
+    void setCount(int pfn, int countShift, int value) {
+        long otherFields = words[pfn] & ~((long) OVERFLOWED << countShift);
+        if (hasOverflowed(pfn, countShift)) {
+            overflowMap(countShift).removeKey(pfn);
         }
         if (value >= 0 && value < OVERFLOWED) {
-            words[i] = others | (long) value << countShift;
+            words[pfn] = otherFields | (long) value << countShift;
         } else {
-            words[i] = others | (long) OVERFLOWED << countShift;
-            wide(countShift).put(i, value);
+            words[pfn] = otherFields | (long) OVERFLOWED << countShift;
+            overflowMap(countShift).put(pfn, value);
         }
     }
 
     /** Adds to a count and returns the new value. */
-    int add(int i, int countShift, int more) {
-        int n = (int) (words[i] >>> countShift) & OVERFLOWED;
-        int sum = n + more;
+    int add(int pfn, int countShift, int delta) {
+        int n = (int) (words[pfn] >>> countShift) & OVERFLOWED;
+        int sum = n + delta;
         if (n == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
-            sum = count(i, countShift) + more;
-            setCount(i, countShift, sum);
+            sum = count(pfn, countShift) + delta;
+            setCount(pfn, countShift, sum);
         } else {
-            words[i] += (long) more << countShift;
+            words[pfn] += (long) delta << countShift;
         }
         return sum;
     }
 
     /** Whether both counts can be incremented without using the overflow maps. */
     static boolean countsFitInline(long word) {
-        return (word >>> REFERENCES & OVERFLOWED) < OVERFLOWED - 1 && (word >>> MAPPINGS & OVERFLOWED) < OVERFLOWED - 1;
+        return (word >>> REFCOUNT_SHIFT & OVERFLOWED) < OVERFLOWED - 1 && (word >>> MAPCOUNT_SHIFT & OVERFLOWED) < OVERFLOWED - 1;
     }
 
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
-    void keep(int i, long kept) {
-        if (!countsFitInline(words[i])) {
-            setCount(i, REFERENCES, 0);
-            setCount(i, MAPPINGS, 0);
+    void keepOnly(int pfn, long kept) {
+        if (!countsFitInline(words[pfn])) {
+            setCount(pfn, REFCOUNT_SHIFT, 0);
+            setCount(pfn, MAPCOUNT_SHIFT, 0);
         }
-        large -= (words[i] & ~kept & ORDER) == 0 ? 0 : 1;
-        words[i] &= kept;
+        boolean clearsOrder = (words[pfn] & ~kept & ORDER) != 0;
+        largeFrames -= clearsOrder ? 1 : 0;
+        words[pfn] &= kept;
     }
 
     // ---- snapshots: the packed words, then the overflow counts in PFN order
 
     void save(Snapshot.Writer out) {
         out.put(words);
-        for (int i = 0; i < words.length && !(references.isEmpty() && mappings.isEmpty()); i++) {
-            for (int countShift = REFERENCES; countShift <= MAPPINGS; countShift += MAPPINGS - REFERENCES) {
-                if (hasOverflowed(i, countShift)) {
-                    out.put(new long[] {wide(countShift).get(i)});
+        if (overflowedRefcounts.isEmpty() && overflowedMapcounts.isEmpty()) {
+            return;
+        }
+        for (int pfn = 0; pfn < words.length; pfn++) {
+            for (int countShift : COUNT_SHIFTS) {
+                if (hasOverflowed(pfn, countShift)) {
+                    out.put(new long[] {overflowMap(countShift).get(pfn)});
                 }
             }
         }
@@ -168,24 +184,24 @@ final class FrameWords {
 
     void load(Snapshot.Reader in) {
         in.get(words);
-        if (!references.isEmpty() || !mappings.isEmpty()) {
-            references.clear();
-            mappings.clear();
+        if (!overflowedRefcounts.isEmpty() || !overflowedMapcounts.isEmpty()) {
+            overflowedRefcounts.clear();
+            overflowedMapcounts.clear();
         }
-        large = 0;
+        largeFrames = 0;
         long[] count = new long[1];
-        for (int i = 0; i < words.length; i++) {
-            large += order(i) == 0 ? 0 : 1;
-            for (int countShift = REFERENCES; countShift <= MAPPINGS; countShift += MAPPINGS - REFERENCES) {
-                if (hasOverflowed(i, countShift)) {
+        for (int pfn = 0; pfn < words.length; pfn++) {
+            largeFrames += order(pfn) == 0 ? 0 : 1;
+            for (int countShift : COUNT_SHIFTS) {
+                if (hasOverflowed(pfn, countShift)) {
                     in.get(count);
-                    wide(countShift).put(i, (int) count[0]);
+                    overflowMap(countShift).put(pfn, (int) count[0]);
                 }
             }
         }
     }
 
-    private boolean hasOverflowed(int i, int countShift) {
-        return ((words[i] >>> countShift) & OVERFLOWED) == OVERFLOWED;
+    private boolean hasOverflowed(int pfn, int countShift) {
+        return ((words[pfn] >>> countShift) & OVERFLOWED) == OVERFLOWED;
     }
 }

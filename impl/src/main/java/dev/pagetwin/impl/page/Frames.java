@@ -14,8 +14,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All page frames: {@code struct page}, data and tags. One value, 0 to 15, represents a page's data. Freeing a frame
- * zeroes its data but, as on hardware, leaves stale tags; only the flags say whether tags are valid.
+ * All page frames, each with its {@code struct page}, data and tags. One value, 0 to 15, stands for the whole data of a
+ * page. Freeing a frame zeroes its data but, as on hardware, leaves stale tags; only the flags say whether tags are
+ * valid.
  *
  * <p>A folio is 2^order aligned frames. Its head page holds the refcount, lock, dirty flag and swap cache slot, and
  * accessors redirect tail pages to it. Slots and migration destinations are offset by the page's index in the folio.
@@ -27,7 +28,10 @@ public final class Frames {
     private static final int ALLOCATED = FrameWord.ALLOCATED;
     private static final int MOVED = FrameWord.MOVED;
 
-    /** Only a migration destination is empty and only a source has moved, so the two flags share a bit. */
+    /**
+     * Marks a migration destination to which nothing was copied yet. {@link #MOVED} is set only on a source, so the two
+     * flags can share a bit.
+     */
     private static final int EMPTY = MOVED;
 
     private static final int DIRTY = FrameWord.DIRTY;
@@ -39,22 +43,31 @@ public final class Frames {
     private static final int MTE_BITS = FrameWord.MTE_BITS;
 
     /** The value read after tags overwrite data, or data overwrites tags. */
-    private static final byte NOISE = 15;
+    private static final byte GARBAGE = 15;
 
     private static final FolioLock[] LOCKS = FolioLock.values();
 
     private final int granules;
 
+    /** The packed {@code struct page} of each frame, with accessors for its fields. */
     private final FrameWords frames;
+
+    /** The array inside {@link #frames}. */
     private final long[] words;
+
     private final SparseIntArray pincount;
+
+    /** For the head page of a folio under migration, the head page of its destination. */
     private final SparseIntArray migrationTo;
+
     private final TagMemory tags;
 
     /** Whether tag storage is reserved for each frame. Empty without dynamic tag storage. */
     private final byte[] reserved;
 
     private final List<TagRegion> regions;
+
+    /** Whether all tag storage is dedicated to tags; see {@link #carveOut}. */
     private boolean carvedOut;
 
     private @Nullable HardwareListener listener;
@@ -91,7 +104,7 @@ public final class Frames {
         if (listener != null) {
             listener.allocated(pfn);
         }
-        frames.keep(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
+        frames.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
         words[pfn] |= ALLOCATED | FrameWords.ONE_REFERENCE;
         setData(pfn, 0);
     }
@@ -104,7 +117,7 @@ public final class Frames {
         frames.setOrder(pfn, value);
         for (int i = 1; i < 1 << value; i++) {
             frames.setOrder(pfn + i, value);
-            frames.setCount(pfn + i, FrameWords.REFERENCES, 0);
+            frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 0);
         }
     }
 
@@ -113,26 +126,26 @@ public final class Frames {
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
-        int cache = inSwapCache(pfn) ? size : 0;
+        int swapCacheRefs = inSwapCache(pfn) ? size : 0;
         for (int i = pages(pfn) - 1; i >= 0; i--) {
             frames.setOrder(pfn + i, order);
             if (i > 0 && i % size == 0) {
-                frames.setCount(pfn + i, FrameWords.REFERENCES, 1 + cache);
-                frames.add(pfn, FrameWords.REFERENCES, -cache);
+                frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 1 + swapCacheRefs);
+                frames.add(pfn, FrameWords.REFCOUNT_SHIFT, -swapCacheRefs);
             }
         }
     }
 
     /** Frees a frame without clearing its tag flags. */
     public void release(@PfnNo int pfn) {
-        frames.keep(pfn, MTE_BITS);
+        frames.keepOnly(pfn, MTE_BITS);
         pincount.set(pfn, 0);
         migrationTo.set(pfn, Ids.NO_PFN);
     }
 
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
-        return Ids.pfn(pfn & -1 << frames.order(pfn));
+        return Ids.pfn(pfn & (-1 << frames.order(pfn)));
     }
 
     /** The order of the page's folio. */
@@ -151,40 +164,40 @@ public final class Frames {
     }
 
     public int refcount(@PfnNo int pfn) {
-        return frames.count(head(pfn), FrameWords.REFERENCES);
+        return frames.count(head(pfn), FrameWords.REFCOUNT_SHIFT);
     }
 
     /** {@code folio_get}. */
     public void get(@PfnNo int pfn) {
-        frames.add(head(pfn), FrameWords.REFERENCES, 1);
+        frames.add(head(pfn), FrameWords.REFCOUNT_SHIFT, 1);
     }
 
     /** {@code folio_put_testzero}: drops a reference and returns whether it was the last. */
     public boolean putTestZero(@PfnNo int pfn) {
-        return frames.add(head(pfn), FrameWords.REFERENCES, -1) == 0;
+        return frames.add(head(pfn), FrameWords.REFCOUNT_SHIFT, -1) == 0;
     }
 
     public int mapcount(@PfnNo int pfn) {
-        return frames.count(pfn, FrameWords.MAPPINGS);
+        return frames.count(pfn, FrameWords.MAPCOUNT_SHIFT);
     }
 
     /** How many PTEs map a page of the folio ({@code folio_mapcount}). */
     public int folioMapcount(@PfnNo int pfn) {
         int n = 0;
         for (int i = 0; i < pages(pfn); i++) {
-            n += frames.count(head(pfn) + i, FrameWords.MAPPINGS);
+            n += frames.count(head(pfn) + i, FrameWords.MAPCOUNT_SHIFT);
         }
         return n;
     }
 
     /** {@code folio_add_anon_rmap}: increments the mapcount. */
     public void addRmap(@PfnNo int pfn) {
-        frames.add(pfn, FrameWords.MAPPINGS, 1);
+        frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, 1);
     }
 
     /** {@code folio_remove_rmap}: decrements the mapcount, and clears {@code PageAnonExclusive} at zero. */
     public void removeRmap(@PfnNo int pfn) {
-        if (frames.add(pfn, FrameWords.MAPPINGS, -1) == 0) {
+        if (frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, -1) == 0) {
             set(pfn, ANON_EXCLUSIVE, false);
         }
     }
@@ -204,8 +217,8 @@ public final class Frames {
     }
 
     /** Adds 1 ({@code try_grab_page}) or -1 to the pin count. The caller adjusts the refcount. */
-    public void addPin(@PfnNo int pfn, int more) {
-        pincount.set(head(pfn), pincount(pfn) + more);
+    public void addPin(@PfnNo int pfn, int delta) {
+        pincount.set(head(pfn), pincount(pfn) + delta);
     }
 
     // ---- bulk operations on order-0 folios
@@ -250,8 +263,8 @@ public final class Frames {
         if (FrameWords.countsFitInline(word)) {
             words[pfn] += FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
         } else {
-            frames.add(pfn, FrameWords.REFERENCES, 1);
-            frames.add(pfn, FrameWords.MAPPINGS, 1);
+            frames.add(pfn, FrameWords.REFCOUNT_SHIFT, 1);
+            frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, 1);
         }
         return true;
     }
@@ -271,16 +284,16 @@ public final class Frames {
      * last reference.
      */
     public boolean drop(@PfnNo int pfn, boolean dirty) {
-        boolean unmapped = frames.add(pfn, FrameWords.MAPPINGS, -1) == 0;
+        boolean unmapped = frames.add(pfn, FrameWords.MAPCOUNT_SHIFT, -1) == 0;
         long kept = unmapped ? words[pfn] & ~(long) ANON_EXCLUSIVE : words[pfn];
         words[pfn] = dirty ? kept | DIRTY : kept;
-        return frames.add(pfn, FrameWords.REFERENCES, -1) == 0;
+        return frames.add(pfn, FrameWords.REFCOUNT_SHIFT, -1) == 0;
     }
 
     /** Equivalent to a userspace tag store to each granule of the page. */
     public void setTags(@PfnNo int pfn, byte[] packed) {
         tags.write(pfn, packed);
-        writeToTagStorage(pfn);
+        afterTagWrite(pfn);
     }
 
     // ---- folio state
@@ -384,7 +397,7 @@ public final class Frames {
     public void setData(@PfnNo int pfn, int value) {
         frames.setData(pfn, value);
         if (!regions.isEmpty()) {
-            writeOverTags(pfn);
+            afterDataWrite(pfn);
         }
     }
 
@@ -404,8 +417,11 @@ public final class Frames {
         carvedOut = true;
     }
 
-    /** A data write dirties cache lines, and in a tag storage frame it corrupts the valid tags. */
-    private void writeOverTags(@PfnNo int frame) {
+    /**
+     * With dynamic tag storage, reports a data write to the listener. If the frame is tag storage, the write also
+     * corrupts the valid tags that are stored in it.
+     */
+    private void afterDataWrite(@PfnNo int frame) {
         if (listener != null) {
             listener.dataWritten(frame);
         }
@@ -422,19 +438,22 @@ public final class Frames {
 
     private void corruptTags(@PfnNo int pfn) {
         for (int granule = 0; tagged(pfn) && granule < granules; granule++) {
-            tags.set(pfn, granule, NOISE);
+            tags.set(pfn, granule, GARBAGE);
         }
     }
 
-    /** A tag write dirties cache lines, and corrupts the data in its tag storage frame, if that is allocated. */
-    private void writeToTagStorage(@PfnNo int pfn) {
+    /**
+     * With dynamic tag storage, reports a tag write to the listener. If the frame that stores the page's tags is
+     * allocated for data, the write also corrupts that data.
+     */
+    private void afterTagWrite(@PfnNo int pfn) {
         if (regions.isEmpty()) {
             return;
         }
         for (TagRegion region : regions) {
-            int holder = region.tagStart() + (pfn - region.memStart()) / region.ratio();
-            if (region.holds(pfn) && !isFree(Ids.pfn(holder))) {
-                frames.setData(holder, NOISE);
+            int storageFrame = region.tagStart() + (pfn - region.memStart()) / region.ratio();
+            if (region.holds(pfn) && !isFree(Ids.pfn(storageFrame))) {
+                frames.setData(storageFrame, GARBAGE);
             }
         }
         HardwareListener observer = listener;
@@ -455,7 +474,7 @@ public final class Frames {
     /** A userspace tag store. */
     public void setTag(@PfnNo int pfn, int granule, int tag) {
         tags.set(pfn, granule, tag);
-        writeToTagStorage(pfn);
+        afterTagWrite(pfn);
     }
 
     /** Copies the page's tag memory out, packed ({@link Geometry#tagBytes} bytes). */
@@ -482,7 +501,7 @@ public final class Frames {
     }
 
     private void reportTagsWritten(@PfnNo int pfn) {
-        writeToTagStorage(pfn);
+        afterTagWrite(pfn);
         if (listener != null) {
             listener.tagsWritten(pfn);
         }
@@ -514,9 +533,9 @@ public final class Frames {
 
     /** {@code try_page_mte_tagging}: sets {@code PG_mte_lock} and returns whether it was clear. */
     public boolean tryTagLock(@PfnNo int pfn) {
-        boolean mine = !has(pfn, MTE_LOCK);
+        boolean acquired = !has(pfn, MTE_LOCK);
         set(pfn, MTE_LOCK, true);
-        return mine;
+        return acquired;
     }
 
     public void clearTagFlags(@PfnNo int pfn) {

@@ -9,14 +9,17 @@ import dev.pagetwin.spec.id.SlotNo;
 import java.util.Arrays;
 
 /**
- * The page cache of the shmem file ({@code i_pages}). Each offset holds a hole, a page, or a swap entry (low bit set).
- * Also stores each page's {@code folio->index}. Empty if there is no file.
+ * The page cache of the shmem file ({@code i_pages}), and each page's offset in the file ({@code folio->index}). Both
+ * are empty if there is no file.
  */
 public final class PageCache {
     private static final int HOLE = -1;
     private static final int NO_OFFSET = -1;
 
+    /** For each offset: {@link #HOLE}, {@code pfn << 1} for a page, or {@code slot << 1 | 1} for a swap entry. */
     private final int[] entries;
+
+    /** For each frame: its offset, or {@link #NO_OFFSET}. */
     private final SparseIntArray index;
 
     public PageCache(Geometry geometry) {
@@ -30,18 +33,18 @@ public final class PageCache {
         return entries[offset] == HOLE;
     }
 
-    private boolean value(int offset) {
+    private boolean isSwapEntry(int offset) {
         return !hole(offset) && (entries[offset] & 1) != 0;
     }
 
     /** The page at the offset, or {@link Ids#NO_PFN}. */
     public @PfnNo int page(int offset) {
-        return hole(offset) || value(offset) ? Ids.NO_PFN : Ids.pfn(entries[offset] >> 1);
+        return hole(offset) || isSwapEntry(offset) ? Ids.NO_PFN : Ids.pfn(entries[offset] >> 1);
     }
 
     /** The slot at the offset, or {@link Ids#NO_SLOT}. */
     public @SlotNo int slot(int offset) {
-        return value(offset) ? Ids.slot(entries[offset] >> 1) : Ids.NO_SLOT;
+        return isSwapEntry(offset) ? Ids.slot(entries[offset] >> 1) : Ids.NO_SLOT;
     }
 
     /** Whether any offset has a swap entry for the slot. */
@@ -78,10 +81,10 @@ public final class PageCache {
     }
 
     /** Replaces a page with another at the same offset. */
-    public void replace(@PfnNo int pfn, @PfnNo int by) {
+    public void replace(@PfnNo int pfn, @PfnNo int replacement) {
         int offset = index.get(pfn);
         index.set(pfn, NO_OFFSET);
-        insert(offset, by);
+        insert(offset, replacement);
     }
 
     /** Makes the offset a hole. */
@@ -96,10 +99,10 @@ public final class PageCache {
     // ---- representation invariant
 
     /** Describes an inconsistency in the page cache, or returns an empty string. */
-    public String malformed(Geometry g) {
+    public String malformed(Geometry geometry) {
         for (int i = 0; i < entries.length; i++) {
             int number = entries[i] >> 1;
-            if (entries[i] < HOLE || (!hole(i) && number >= (value(i) ? g.slots() : g.frames()))) {
+            if (entries[i] < HOLE || (!hole(i) && number >= (isSwapEntry(i) ? geometry.slots() : geometry.frames()))) {
                 return "offset " + i + ": PFN or slot out of range";
             }
             if (page(i) != Ids.NO_PFN && index.get(page(i)) != i) {
@@ -107,9 +110,9 @@ public final class PageCache {
             }
         }
         for (int pfn = 0; pfn < index.length(); pfn++) {
-            int at = index.get(pfn);
-            if (at != NO_OFFSET && (at < 0 || at >= entries.length || page(at) != pfn)) {
-                return "pfn " + pfn + ": is not at its offset, " + at;
+            int offset = index.get(pfn);
+            if (offset != NO_OFFSET && (offset < 0 || offset >= entries.length || page(offset) != pfn)) {
+                return "pfn " + pfn + ": is not at its offset, " + offset;
             }
         }
         return "";

@@ -8,81 +8,92 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * The raw tag memory of all frames. As on hardware, freed frames keep their tags.
+ * The raw tag memory of all frames, at 4 bits per granule. As on hardware, freed frames keep their tags. There are two
+ * forms, and {@code TagMemoryTest} checks that they behave the same.
  *
- * <p>Small configurations use a flat array. In large ones each frame has either one uniform tag or a slab object. The
- * object is allocated at the first differing tag. It is freed when a whole-page write, or a write to the last granule,
- * leaves the page uniform. {@code TagMemoryTest} checks that both forms behave the same.
+ * <p>A small kernel keeps all tags in one <em>flat</em> array.
+ *
+ * <p>A large kernel stores only one tag for a <em>uniform</em> page, whose granules all have that tag. Any other page
+ * has a <em>slab object</em>: a numbered piece of a large byte array (a <em>chunk</em>) with all its tags. The object
+ * is allocated at the first differing tag. It is freed when a write of the whole page, or of its last granule, leaves
+ * the page uniform. Free objects form a list, linked through their first bytes.
  */
 public final class TagMemory {
     /** The maximum size of the flat array in bytes. */
     public static final int FLAT = 1 << 20;
 
-    private static final int CHUNK = 1 << 20;
+    private static final int CHUNK_BYTES = 1 << 20;
 
     /** The size of the free list link in a free slab object. */
     private static final int LINK_BYTES = 4;
 
-    private static final int END = -1;
+    private static final int NO_OBJECT = -1;
+    private static final int TAG_VALUES = 16;
+    private static final int TAG_MASK = TAG_VALUES - 1;
 
     private final int granules;
     private final int tagBytes;
     private final int frames;
-    private final boolean direct;
+    private final boolean isFlat;
     private final byte[] flat;
 
-    /** Per frame: the complement of its uniform tag, or its slab object number. */
-    private final int[] where;
+    /** For each frame: the number of its slab object, or {@code ~tag}, which is negative, if the page is uniform. */
+    private final int[] objectOrTag;
 
-    /** A uniformly tagged page for each tag value. */
+    /** The packed tags of a uniform page, for each tag value. */
     private final byte[][] uniformPages;
 
+    /** log2 of the number of objects per chunk. */
     private final int chunkShift;
+
     private byte[][] chunks = new byte[0][];
-    private int objects;
-    private int freeObject = END;
+
+    /** The number of objects that were ever handed out, whether in use or free now. */
+    private int objectCount;
+
+    private int firstFreeObject = NO_OBJECT;
 
     TagMemory(Geometry geometry) {
         this(geometry, FLAT);
     }
 
-    TagMemory(Geometry geometry, int max) {
+    TagMemory(Geometry geometry, int maxFlatBytes) {
         granules = geometry.granules();
         tagBytes = geometry.tagBytes();
         frames = geometry.frames();
-        direct = tagBytes < LINK_BYTES || (long) frames * tagBytes <= max;
-        flat = new byte[direct ? Math.multiplyExact(frames, tagBytes) : 0];
-        where = new int[direct ? 0 : frames];
-        Arrays.fill(where, ~0);
-        uniformPages = new byte[direct ? 0 : 16][tagBytes];
+        isFlat = tagBytes < LINK_BYTES || (long) frames * tagBytes <= maxFlatBytes;
+        flat = new byte[isFlat ? Math.multiplyExact(frames, tagBytes) : 0];
+        objectOrTag = new int[isFlat ? 0 : frames];
+        Arrays.fill(objectOrTag, ~0);
+        uniformPages = new byte[isFlat ? 0 : TAG_VALUES][tagBytes];
         for (int tag = 0; tag < uniformPages.length; tag++) {
             for (int granule = 0; granule < granules; granule++) {
                 NibbleTags.set(uniformPages[tag], 0, granule, tag);
             }
         }
-        chunkShift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK / tagBytes));
+        chunkShift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / tagBytes));
     }
 
     // ---- one granule
 
     int get(@PfnNo int pfn, int granule) {
         Objects.checkIndex(granule, granules);
-        if (direct) {
+        if (isFlat) {
             return NibbleTags.get(flat, pfn * tagBytes, granule);
         }
-        int object = where[pfn];
-        return object < 0 ? ~object : NibbleTags.get(chunk(object), base(object), granule);
+        int object = objectOrTag[pfn];
+        return object < 0 ? ~object : NibbleTags.get(chunk(object), offsetInChunk(object), granule);
     }
 
     void set(@PfnNo int pfn, int granule, int tag) {
         Objects.checkIndex(granule, granules);
-        if (direct) {
+        if (isFlat) {
             NibbleTags.set(flat, pfn * tagBytes, granule, tag);
-        } else if (where[pfn] != ~(tag & 0xf)) {
-            int object = object(pfn);
-            NibbleTags.set(chunk(object), base(object), granule, tag);
-            if (granule == granules - 1 && isUniform(chunk(object), base(object), tag & 0xf)) {
-                fill(pfn, tag & 0xf);
+        } else if (objectOrTag[pfn] != ~(tag & TAG_MASK)) {
+            int object = initialisedObjectFor(pfn);
+            NibbleTags.set(chunk(object), offsetInChunk(object), granule, tag);
+            if (granule == granules - 1 && isUniform(chunk(object), offsetInChunk(object), tag & TAG_MASK)) {
+                makeUniform(pfn, tag & TAG_MASK);
             }
         }
     }
@@ -90,55 +101,55 @@ public final class TagMemory {
     // ---- a page
 
     void read(@PfnNo int pfn, byte[] packed) {
-        if (direct) {
+        if (isFlat) {
             System.arraycopy(flat, pfn * tagBytes, packed, 0, tagBytes);
             return;
         }
-        int object = where[pfn];
+        int object = objectOrTag[pfn];
         if (object < 0) {
             System.arraycopy(uniformPages[~object], 0, packed, 0, tagBytes);
         } else {
-            System.arraycopy(chunk(object), base(object), packed, 0, tagBytes);
+            System.arraycopy(chunk(object), offsetInChunk(object), packed, 0, tagBytes);
         }
     }
 
     void write(@PfnNo int pfn, byte[] packed) {
-        if (direct) {
+        if (isFlat) {
             System.arraycopy(packed, 0, flat, pfn * tagBytes, tagBytes);
-        } else if (isUniform(packed, 0, packed[0] & 0xf)) {
-            fill(pfn, packed[0] & 0xf);
+        } else if (isUniform(packed, 0, packed[0] & TAG_MASK)) {
+            makeUniform(pfn, packed[0] & TAG_MASK);
         } else {
             int object = objectFor(pfn);
-            System.arraycopy(packed, 0, chunk(object), base(object), tagBytes);
+            System.arraycopy(packed, 0, chunk(object), offsetInChunk(object), tagBytes);
         }
     }
 
     void zero(@PfnNo int pfn) {
-        if (direct) {
+        if (isFlat) {
             Arrays.fill(flat, pfn * tagBytes, (pfn + 1) * tagBytes, (byte) 0);
         } else {
-            fill(pfn, 0);
+            makeUniform(pfn, 0);
         }
     }
 
     void copy(@PfnNo int to, @PfnNo int from) {
-        if (direct) {
+        if (isFlat) {
             System.arraycopy(flat, from * tagBytes, flat, to * tagBytes, tagBytes);
-        } else if (where[from] < 0) {
-            fill(to, ~where[from]);
+        } else if (objectOrTag[from] < 0) {
+            makeUniform(to, ~objectOrTag[from]);
         } else if (to != from) {
             int object = objectFor(to);
-            System.arraycopy(chunk(where[from]), base(where[from]), chunk(object), base(object), tagBytes);
+            System.arraycopy(chunk(objectOrTag[from]), offsetInChunk(objectOrTag[from]), chunk(object), offsetInChunk(object), tagBytes);
         }
     }
 
     /** Sets all granules to one tag and frees the slab object. */
-    private void fill(@PfnNo int pfn, int tag) {
-        int object = where[pfn];
-        where[pfn] = ~tag;
+    private void makeUniform(@PfnNo int pfn, int tag) {
+        int object = objectOrTag[pfn];
+        objectOrTag[pfn] = ~tag;
         if (object >= 0) {
-            link(object, freeObject);
-            freeObject = object;
+            setNextFree(object, firstFreeObject);
+            firstFreeObject = object;
         }
     }
 
@@ -152,59 +163,61 @@ public final class TagMemory {
         return chunks[object >> chunkShift];
     }
 
-    private int base(int object) {
-        return (object & (1 << chunkShift) - 1) * tagBytes;
+    private int offsetInChunk(int object) {
+        return (object & ((1 << chunkShift) - 1)) * tagBytes;
     }
 
     /** The frame's slab object, allocated and filled with its tags if needed. */
-    private int object(@PfnNo int pfn) {
-        int tag = ~where[pfn];
+    private int initialisedObjectFor(@PfnNo int pfn) {
+        int tag = ~objectOrTag[pfn];
         int object = objectFor(pfn);
         if (tag >= 0) {
-            System.arraycopy(uniformPages[tag], 0, chunk(object), base(object), tagBytes);
+            System.arraycopy(uniformPages[tag], 0, chunk(object), offsetInChunk(object), tagBytes);
         }
         return object;
     }
 
     /** The frame's slab object, allocated uninitialised if needed. */
     private int objectFor(@PfnNo int pfn) {
-        if (where[pfn] < 0) {
-            where[pfn] = take();
+        if (objectOrTag[pfn] < 0) {
+            objectOrTag[pfn] = allocateObject();
         }
-        return where[pfn];
+        return objectOrTag[pfn];
     }
 
-    private int take() {
-        if (freeObject != END) {
-            int object = freeObject;
-            freeObject = linked(object);
+    /** Takes an object from the free list, or else the next unused one, which may need a new chunk. */
+    private int allocateObject() {
+        if (firstFreeObject != NO_OBJECT) {
+            int object = firstFreeObject;
+            firstFreeObject = nextFree(object);
             return object;
         }
-        int object = objects++;
-        int at = object >> chunkShift;
-        if (at == chunks.length) {
-            byte[][] more = new byte[at + 1][0];
-            System.arraycopy(chunks, 0, more, 0, at);
-            more[at] = new byte[tagBytes << chunkShift];
-            chunks = more;
+        int object = objectCount++;
+        int chunkIndex = object >> chunkShift;
+        if (chunkIndex == chunks.length) {
+            byte[][] grown = new byte[chunkIndex + 1][0];
+            System.arraycopy(chunks, 0, grown, 0, chunkIndex);
+            grown[chunkIndex] = new byte[tagBytes << chunkShift];
+            chunks = grown;
         }
         return object;
     }
 
-    private void link(int object, int next) {
+    /** Stores the link of a free object in its first bytes, lowest byte first. */
+    private void setNextFree(int object, int next) {
         byte[] chunk = chunk(object);
-        int base = base(object);
+        int base = offsetInChunk(object);
         for (int i = 0; i < LINK_BYTES; i++) {
-            chunk[base + i] = (byte) (next >>> 8 * i);
+            chunk[base + i] = (byte) (next >>> (Byte.SIZE * i));
         }
     }
 
-    private int linked(int object) {
+    private int nextFree(int object) {
         byte[] chunk = chunk(object);
-        int base = base(object);
+        int base = offsetInChunk(object);
         int next = 0;
         for (int i = 0; i < LINK_BYTES; i++) {
-            next |= (chunk[base + i] & 0xff) << 8 * i;
+            next |= (chunk[base + i] & 0xff) << (Byte.SIZE * i);
         }
         return next;
     }
@@ -213,33 +226,33 @@ public final class TagMemory {
 
     /** Describes an inconsistency in the slab, or returns an empty string. */
     public String malformed() {
-        boolean[] seen = new boolean[objects];
-        int held = 0;
-        for (int pfn = 0; pfn < where.length; pfn++) {
-            int object = where[pfn];
-            if (object < -16 || object >= objects || (object >= 0 && seen[object])) {
+        boolean[] seen = new boolean[objectCount];
+        int inUse = 0;
+        for (int pfn = 0; pfn < objectOrTag.length; pfn++) {
+            int object = objectOrTag[pfn];
+            if (object < -TAG_VALUES || object >= objectCount || (object >= 0 && seen[object])) {
                 return "pfn " + pfn + ": its tag slab object is out of range or shared";
             }
             if (object >= 0) {
                 seen[object] = true;
-                held++;
+                inUse++;
             }
         }
         int free = 0;
-        for (int object = freeObject; object != END; object = linked(object)) {
-            if (object < 0 || object >= objects || seen[object]) {
+        for (int object = firstFreeObject; object != NO_OBJECT; object = nextFree(object)) {
+            if (object < 0 || object >= objectCount || seen[object]) {
                 return "tag memory: object " + object + " is free, but in use or free twice, or does not exist";
             }
             seen[object] = true;
             free++;
         }
-        return held + free == objects ? "" : "tag memory: leaked slab object";
+        return inUse + free == objectCount ? "" : "tag memory: leaked slab object";
     }
 
     // ---- snapshots, in which the tags are dense
 
     void save(Snapshot.Writer out) {
-        if (direct) {
+        if (isFlat) {
             out.put(flat);
             return;
         }
@@ -253,7 +266,7 @@ public final class TagMemory {
     }
 
     void load(Snapshot.Reader in) {
-        if (direct) {
+        if (isFlat) {
             in.get(flat);
             return;
         }

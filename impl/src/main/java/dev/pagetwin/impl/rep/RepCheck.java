@@ -14,30 +14,47 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
 
 /**
- * Checks the representation invariant by recomputing redundant state. Indices are validated before use, so that corrupt
- * state cannot crash the check.
+ * Checks the representation invariant: that the kernel's redundant state agrees with itself. It works in two passes:
+ *
+ * <ol>
+ *   <li>It walks all that refers to a frame or slot (the shmem file, calls in progress, PTEs and pins), and counts the
+ *       references.
+ *   <li>It compares the counters, flags and back pointers of each frame and slot with those counts.
+ * </ol>
+ *
+ * <p>An index is validated before it is used, so that corrupt state cannot crash the check.
  */
 public final class RepCheck {
     private final Core k;
 
-    // Allocated on first use, since a large kernel may never be checked.
+    // The counts of the first pass. They are allocated on first use, since a large kernel may never be checked.
+
+    /** For each frame, the PTEs that map it. */
     private int[] mappings = new int[0];
+
+    /** For each head page, the references of the file, calls, PTEs and pins. */
     private int[] references = new int[0];
+
+    /** For each head page, its pins. */
     private int[] pins = new int[0];
-    private int[] users = new int[0];
-    private int[] claims = new int[0];
+
+    /** For each slot, its swap entries in page tables and in the file. */
+    private int[] swapEntries = new int[0];
+
+    /** For each slot, the faults that hold {@code SWAP_HAS_CACHE} on it to bypass the swap cache. */
+    private int[] bypassClaims = new int[0];
 
     public RepCheck(Core k) {
         this.k = k;
     }
 
-    private void prepare() {
+    private void allocateCounters() {
         if (mappings.length == 0) {
             mappings = new int[k.geometry.frames()];
             references = new int[k.geometry.frames()];
             pins = new int[k.geometry.frames()];
-            users = new int[k.geometry.slots()];
-            claims = new int[k.geometry.slots()];
+            swapEntries = new int[k.geometry.slots()];
+            bypassClaims = new int[k.geometry.slots()];
         }
     }
 
@@ -47,19 +64,19 @@ public final class RepCheck {
      * @throws RepError at the first count, flag or back pointer that disagrees with the rest
      */
     public void run() {
-        prepare();
+        allocateCounters();
         checkCounts();
         Arrays.fill(mappings, 0);
         Arrays.fill(references, 0);
         Arrays.fill(pins, 0);
-        Arrays.fill(users, 0);
-        Arrays.fill(claims, 0);
+        Arrays.fill(swapEntries, 0);
+        Arrays.fill(bypassClaims, 0);
         checkFile();
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             checkCall(mm);
-            String wrong = k.mms.tables().malformed(mm);
-            if (!wrong.isEmpty()) {
-                throw new RepError("mm " + mm + ", " + wrong);
+            String problem = k.mms.tables().malformed(mm);
+            if (!problem.isEmpty()) {
+                throw new RepError("mm " + mm + ", " + problem);
             }
             for (int va = 0; va < k.geometry.vas(); va++) {
                 checkPte(mm, va);
@@ -88,36 +105,37 @@ public final class RepCheck {
      * @throws RepError if a counter differs from a recount
      */
     public void checkCounts() {
-        check(k.mms.miscounted());
-        check(k.swap.miscounted());
-        check(k.frames.tagMemory().malformed());
+        throwIfAny(k.mms.miscounted());
+        throwIfAny(k.swap.miscounted());
+        throwIfAny(k.frames.tagMemory().malformed());
     }
 
-    private static void check(String wrong) {
-        if (!wrong.isEmpty()) {
-            throw new RepError(wrong);
+    private static void throwIfAny(String problem) {
+        if (!problem.isEmpty()) {
+            throw new RepError(problem);
         }
     }
 
     // ---- the shmem file
 
     private void checkFile() {
-        check(k.cache.malformed(k.geometry));
+        throwIfAny(k.cache.malformed(k.geometry));
         for (int off = 0; off < k.geometry.offsets(); off++) {
             if (k.cache.page(off) != Ids.NO_PFN) {
                 references[k.cache.page(off)]++;
             } else if (k.cache.slot(off) != Ids.NO_SLOT) {
-                users[k.cache.slot(off)]++;
+                swapEntries[k.cache.slot(off)]++;
             }
         }
     }
 
     // ---- address spaces
 
+    /** Checks the call in progress, and counts the references and slots that it holds. */
     private void checkCall(int mm) {
-        String wrong = k.calls.malformed(mm, k.geometry);
-        if (!wrong.isEmpty()) {
-            throw new RepError("mm " + mm + ": " + wrong);
+        String problem = k.calls.malformed(mm, k.geometry);
+        if (!problem.isEmpty()) {
+            throw new RepError("mm " + mm + ": " + problem);
         }
         if (!k.mms.alive(mm) && !k.calls.is(mm, CallKind.NONE)) {
             throw new RepError("mm " + mm + ": does not exist, but has a call in progress");
@@ -139,9 +157,11 @@ public final class RepCheck {
                 if (page != Ids.NO_PFN) {
                     countReference(page);
                 }
-                int first = k.calls.bypass(mm) ? k.calls.slot(mm) - (page - k.frames.head(page)) : 0;
-                for (int i = 0; k.calls.bypass(mm) && i < k.frames.pages(page); i++) {
-                    claims[first + i]++;
+                if (k.calls.bypass(mm)) {
+                    int firstSlot = k.calls.slot(mm) - (page - k.frames.head(page));
+                    for (int i = 0; i < k.frames.pages(page); i++) {
+                        bypassClaims[firstSlot + i]++;
+                    }
                 }
             }
             case COLLAPSING -> countReference(k.calls.page(mm));
@@ -154,25 +174,28 @@ public final class RepCheck {
         references[k.frames.head(pfn)]++;
     }
 
+    /** Checks a PTE and its VMA's file offset, and counts the mapping or swap entry. */
     private void checkPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
         boolean empty = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va)));
         int off = k.mms.offset(mm, Ids.vpn(va));
-        if (off >= k.geometry.offsets() || off >= 0 != VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)))) {
+        boolean hasOffset = off >= 0;
+        if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)))) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
         }
-        String wrong = k.mms.alive(mm) || empty ? misread(pte) : "something is mapped in an mm that does not exist";
-        if (!wrong.isEmpty()) {
-            throw new RepError("mm " + mm + ", va " + va + ": " + wrong);
+        String problem = k.mms.alive(mm) || empty ? describeBadPte(pte) : "something is mapped in an mm that does not exist";
+        if (!problem.isEmpty()) {
+            throw new RepError("mm " + mm + ", va " + va + ": " + problem);
         }
         if (PteCodec.isPresent(pte)) {
             mappings[PteCodec.pfn(pte)]++;
-            boolean mappingsWithoutRef = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(Ids.vpn(va)) != va;
-            if (!mappingsWithoutRef) {
+            // A PMD mapping holds one reference, which is counted at its first page.
+            boolean isPmdTail = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(Ids.vpn(va)) != va;
+            if (!isPmdTail) {
                 countReference(PteCodec.pfn(pte));
             }
         } else if (PteCodec.isSwap(pte)) {
-            users[k.swap.slot(pte)]++;
+            swapEntries[k.swap.slot(pte)]++;
         }
     }
 
@@ -189,16 +212,17 @@ public final class RepCheck {
         }
     }
 
-    private String misread(long pte) {
-        String wrong = PteCodec.malformed(pte);
-        if (!wrong.isEmpty() || pte == PteCodec.NONE || PteCodec.isZero(pte)) {
-            return wrong;
+    /** Describes why the PTE is malformed or refers to something that does not exist, or returns an empty string. */
+    private String describeBadPte(long pte) {
+        String problem = PteCodec.malformed(pte);
+        if (!problem.isEmpty() || pte == PteCodec.NONE || PteCodec.isZero(pte)) {
+            return problem;
         }
         if (PteCodec.isPresent(pte)) {
             return PteCodec.pfn(pte) < k.geometry.frames() ? "" : "the PTE maps a frame that does not exist";
         }
         if (PteCodec.isMigration(pte)) {
-            return misreadMigration(PteCodec.migrationPfn(pte));
+            return describeBadMigration(PteCodec.migrationPfn(pte));
         }
         boolean exists = PteCodec.swapType(pte) < k.geometry.devices()
                 && PteCodec.swapOffset(pte) >= 0
@@ -206,7 +230,7 @@ public final class RepCheck {
         return exists ? "" : "the swap entry refers to a slot that does not exist";
     }
 
-    private String misreadMigration(@PfnNo int pfn) {
+    private String describeBadMigration(@PfnNo int pfn) {
         if (pfn >= k.geometry.frames()) {
             return "the migration entry refers to a frame that does not exist";
         }
@@ -222,10 +246,10 @@ public final class RepCheck {
             throw new RepError("pfn " + pfn + ": is cached for a slot that does not exist");
         }
         @PfnNo int head = k.frames.head(pfn);
-        int cache = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
-        int refs = references[head] + cache + (k.frames.locked(pfn) ? 1 : 0);
-        if (k.frames.refcount(pfn) != refs) {
-            throw new RepError("pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + refs);
+        int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        int expectedRefcount = references[head] + swapCacheRefs + (k.frames.locked(pfn) ? 1 : 0);
+        if (k.frames.refcount(pfn) != expectedRefcount) {
+            throw new RepError("pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + expectedRefcount);
         }
         if (k.frames.pincount(pfn) != pins[head]) {
             throw new RepError("pfn " + pfn + ": _pincount is " + k.frames.pincount(pfn) + ", pins " + pins[head]);
@@ -236,9 +260,10 @@ public final class RepCheck {
         if (head != pfn && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
-        if (k.frames.isFree(pfn) ? !blank(pfn) || refs != 0 : refs == 0) {
+        boolean consistent = k.frames.isFree(pfn) ? isCleared(pfn) && expectedRefcount == 0 : expectedRefcount != 0;
+        if (!consistent) {
             throw new RepError("pfn " + pfn
-                    + (refs == 0 ? ": has no references, but is not free and cleared" : ": is free, but referenced"));
+                    + (expectedRefcount == 0 ? ": has no references, but is not free and cleared" : ": is free, but referenced"));
         }
         if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(slot) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for slot " + slot + ", which does not point back");
@@ -246,14 +271,14 @@ public final class RepCheck {
         if (k.frames.inSwapCache(pfn) && k.frames.lazyFree(pfn)) {
             throw new RepError("pfn " + pfn + ": is lazily freed, but in the swap cache");
         }
-        boolean reclaim = k.frames.lock(pfn) == FolioLock.RECLAIM || k.frames.writeback(pfn);
+        boolean underReclaim = k.frames.lock(pfn) == FolioLock.RECLAIM || k.frames.writeback(pfn);
         if (k.frames.lock(pfn) == FolioLock.PAGEOUT && !k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is under pageout, but not in the page cache");
         }
         if (k.frames.inSwapCache(pfn) && k.cache.holds(pfn)) {
             throw new RepError("pfn " + pfn + ": is in the page cache and in the swap cache");
         }
-        if (!k.frames.inSwapCache(pfn) && reclaim) {
+        if (!k.frames.inSwapCache(pfn) && underReclaim) {
             throw new RepError("pfn " + pfn + ": is under reclaim, but not in the swap cache");
         }
     }
@@ -271,12 +296,13 @@ public final class RepCheck {
         if (to == Ids.NO_PFN && k.frames.moved(pfn)) {
             throw new RepError("pfn " + pfn + ": migrated without a destination");
         }
-        if (k.frames.lock(pfn) == FolioLock.DESTINATION && sources(pfn) != 1) {
-            throw new RepError("pfn " + pfn + ": is the destination of " + sources(pfn) + " pages");
+        if (k.frames.lock(pfn) == FolioLock.DESTINATION && countSources(pfn) != 1) {
+            throw new RepError("pfn " + pfn + ": is the destination of " + countSources(pfn) + " pages");
         }
     }
 
-    private int sources(@PfnNo int pfn) {
+    /** The number of pages whose migration destination is this page. */
+    private int countSources(@PfnNo int pfn) {
         int n = 0;
         for (int i = 0; i < k.geometry.frames(); i++) {
             n += k.frames.migrationTo(Ids.pfn(i)) == pfn ? 1 : 0;
@@ -284,7 +310,8 @@ public final class RepCheck {
         return n;
     }
 
-    private boolean blank(@PfnNo int pfn) {
+    /** Whether the frame's data and flags are as those of a free frame must be. */
+    private boolean isCleared(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0
                 && !k.frames.locked(pfn)
                 && k.frames.migrationTo(pfn) == Ids.NO_PFN
@@ -305,8 +332,8 @@ public final class RepCheck {
     // ---- slots
 
     private void checkSlot(@SlotNo int slot) {
-        if (k.swap.count(slot) != Math.min(users[slot], SwapMap.MAX_COUNT)) {
-            throw new RepError("slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + users[slot]);
+        if (k.swap.count(slot) != Math.min(swapEntries[slot], SwapMap.MAX_COUNT)) {
+            throw new RepError("slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries[slot]);
         }
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (cached < -1 || cached >= k.geometry.frames()) {
@@ -315,14 +342,14 @@ public final class RepCheck {
         if (cached != Ids.NO_PFN && k.frames.slot(cached) != slot) {
             throw new RepError("slot " + slot + ": caches pfn " + cached + ", which does not point back");
         }
-        int stays = (cached == Ids.NO_PFN ? 0 : 1) + claims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
-        if (stays > 1) {
+        int cacheOwners = (cached == Ids.NO_PFN ? 0 : 1) + bypassClaims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
+        if (cacheOwners > 1) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
         }
-        if (k.swap.hasCache(slot) != (stays == 1)) {
-            throw new RepError("slot " + slot + ": SWAP_HAS_CACHE is " + k.swap.hasCache(slot) + ", for " + stays);
+        if (k.swap.hasCache(slot) != (cacheOwners == 1)) {
+            throw new RepError("slot " + slot + ": SWAP_HAS_CACHE is " + k.swap.hasCache(slot) + ", for " + cacheOwners);
         }
-        if (k.swap.inSlotCache(slot) && (users[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
+        if (k.swap.inSlotCache(slot) && (swapEntries[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
             throw new RepError("slot " + slot + ": is in the swap slot cache, but in use or the cache is off");
         }
         if ((k.swap.isFree(slot) || k.swap.inSlotCache(slot)) && k.swap.data(slot) != 0) {

@@ -11,9 +11,11 @@ import dev.pagetwin.spec.id.SwapDeviceState;
 import java.util.Arrays;
 
 /**
- * The swap devices. Each slot has a {@code swap_map} byte (a 6-bit swap count and {@code SWAP_HAS_CACHE}), a swap cache
- * page, a swap slot cache flag and data. {@code SWAP_HAS_CACHE} is set for a cached page, during swap cache bypass, and
- * while in the swap slot cache. A slot is free if its byte is 0.
+ * The swap devices and their slots. Slots are numbered across all devices.
+ *
+ * <p>As in Linux, each slot has a {@code swap_map} byte with a 6-bit swap count and {@code SWAP_HAS_CACHE}, and is free
+ * if that byte is 0. {@code SWAP_HAS_CACHE} has one of three owners: a page in the swap cache, a fault that bypasses
+ * the swap cache, or the swap slot cache, in which freed slots wait to be released.
  */
 public final class SwapMap {
     /** The maximum swap count. Allocating a swap count continuation always fails in this model. */
@@ -23,11 +25,21 @@ public final class SwapMap {
     private static final int HAS_CACHE = 0x40;
     private static final SwapDeviceState[] DEVICE_STATES = SwapDeviceState.values();
 
+    /** The {@code swap_map} byte of each slot. */
     private final byte[] map;
+
+    /** 1 for each slot that is in the swap slot cache. */
     private final byte[] inSlotCache;
+
+    /** The data on the device in each slot, 0 to 15. */
     private final byte[] data;
+
+    /** The swap cache: the page of each slot, or {@link Ids#NO_PFN}. */
     private final @PfnNo int[] cache;
+
     private final Geometry geometry;
+
+    /** The ordinal of each device's {@link SwapDeviceState}. */
     private final byte[] deviceStates;
 
     /** How many slots of each swap device are in the swap slot cache. */
@@ -274,12 +286,12 @@ public final class SwapMap {
         in.get(data);
         in.get(cache);
         in.get(deviceStates);
-        count(map, used);
-        count(inSlotCache, slotCacheCounts);
+        countNonZero(map, used);
+        countNonZero(inSlotCache, slotCacheCounts);
     }
 
-    /** How many slots of each swap device have a byte that is not 0. */
-    private void count(byte[] bytes, int[] counted) {
+    /** Sets {@code counted}, for each swap device, to the number of its slots whose byte is not 0. */
+    private void countNonZero(byte[] bytes, int[] counted) {
         Arrays.fill(counted, 0);
         for (int slot = 0; slot < bytes.length; slot++) {
             if (bytes[slot] != 0) {
@@ -292,13 +304,13 @@ public final class SwapMap {
 
     /** Describes an inconsistent slot counter, or returns an empty string. */
     public String miscounted() {
-        String wrong = miscounted(map, used, "are not free");
-        return wrong.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : wrong;
+        String problem = miscounted(map, used, "are not free");
+        return problem.isEmpty() ? miscounted(inSlotCache, slotCacheCounts, "are in the swap slot cache") : problem;
     }
 
     private String miscounted(byte[] bytes, int[] counts, String label) {
         int[] counted = new int[counts.length];
-        count(bytes, counted);
+        countNonZero(bytes, counted);
         for (int device = 0; device < counts.length; device++) {
             if (counts[device] != counted[device]) {
                 return "swap device " + device + ": counts " + counts[device] + " slots that " + label + ", has "

@@ -30,12 +30,12 @@ class PteCountsTest {
             int last = from + random.nextInt(2 * VAS - from);
             int kinds = 2 * (1 + random.nextInt(7));
             if (i % 20 == 0) {
-                assertThat(tables.first(from, last, kinds)).isEqualTo(plainly(tables, from, last, kinds));
+                assertThat(tables.firstOfKinds(from, last, kinds)).isEqualTo(plainly(tables, from, last, kinds));
             }
         }
         assertThat(tables.miscounted()).isEmpty();
         tables.remove(0);
-        assertThat(tables.first(0, VAS - 1, PteCounts.ALL)).isEqualTo(VAS);
+        assertThat(tables.firstOfKinds(0, VAS - 1, PteCounts.ALL)).isEqualTo(VAS);
         assertThat(tables.miscounted()).isEmpty();
     }
 

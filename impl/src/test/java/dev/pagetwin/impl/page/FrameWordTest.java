@@ -20,7 +20,7 @@ class FrameWordTest {
 
     /** A random frame word, biased towards the flags of an ordinary page. */
     private long word() {
-        parts.keep(0, 0);
+        parts.keepOnly(0, 0);
         for (int flag = 1; flag < 256; flag <<= 1) {
             boolean usual = flag == FrameWord.ALLOCATED;
             parts.set(0, flag, usual != (random.nextInt(6) == 0));
@@ -29,8 +29,8 @@ class FrameWordTest {
         parts.setLock(0, random.nextInt(6) == 0 ? 1 + random.nextInt(3) : 0);
         parts.setData(0, random.nextInt(16));
         parts.setSlot(0, random.nextInt(6) == 0 ? random.nextInt(8) : Ids.NO_SLOT);
-        parts.setCount(0, FrameWords.REFERENCES, COUNTS[random.nextInt(COUNTS.length)]);
-        parts.setCount(0, FrameWords.MAPPINGS, COUNTS[random.nextInt(COUNTS.length)]);
+        parts.setCount(0, FrameWords.REFCOUNT_SHIFT, COUNTS[random.nextInt(COUNTS.length)]);
+        parts.setCount(0, FrameWords.MAPCOUNT_SHIFT, COUNTS[random.nextInt(COUNTS.length)]);
         return parts.words[0];
     }
 

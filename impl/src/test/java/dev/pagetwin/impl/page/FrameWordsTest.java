@@ -66,15 +66,15 @@ class FrameWordsTest {
                 assertThat(words.has(at, flag)).isEqualTo(value);
             }
             case 5 -> keepFlags(at, frame);
-            case 6 -> set(random, at, frame, REFERENCES, FrameWords.REFERENCES);
-            case 7 -> set(random, at, frame, MAPPINGS, FrameWords.MAPPINGS);
-            case 8, 9 -> add(random, at, frame, REFERENCES, FrameWords.REFERENCES);
-            default -> add(random, at, frame, MAPPINGS, FrameWords.MAPPINGS);
+            case 6 -> set(random, at, frame, REFERENCES, FrameWords.REFCOUNT_SHIFT);
+            case 7 -> set(random, at, frame, MAPPINGS, FrameWords.MAPCOUNT_SHIFT);
+            case 8, 9 -> add(random, at, frame, REFERENCES, FrameWords.REFCOUNT_SHIFT);
+            default -> add(random, at, frame, MAPPINGS, FrameWords.MAPCOUNT_SHIFT);
         }
     }
 
     private void keepFlags(int at, int[] frame) {
-        words.keep(at, FrameWords.FLAGS);
+        words.keepOnly(at, FrameWords.FLAGS);
         for (int part = REFERENCES; part <= DATA; part++) {
             frame[part] = 0;
         }
@@ -105,8 +105,8 @@ class FrameWordsTest {
 
     private int[] actual(int at) {
         return new int[] {
-            words.count(at, FrameWords.REFERENCES),
-            words.count(at, FrameWords.MAPPINGS),
+            words.count(at, FrameWords.REFCOUNT_SHIFT),
+            words.count(at, FrameWords.MAPCOUNT_SHIFT),
             words.order(at),
             words.lock(at),
             words.data(at),

@@ -35,13 +35,13 @@ class BulkSeededBugsTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            bulk/MapRuns | room(to, room(from, max)) | room(from, max)
+            bulk/MapRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
             bulk/MapRuns | widenPfnBounds(mm, page, i) | widenPfnBounds(mm, page, i - 1)
-            bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, room(at, max)) | room(at, max)
-            bulk/ChangeRuns | room(to, room(from, max)) | room(from, max)
-            bulk/ZapRuns | room(at, max) | max
+            bulk/ChangeRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
+            bulk/ChangeRuns | limitToBlock(to, limitToBlock(from, max)) | limitToBlock(from, max)
+            bulk/ZapRuns | limitToBlock(at, max) | max
             bulk/SwapOutRuns | Math.min(max, slots) | Math.min(max, k.geometry.slots() - slot)
-            bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, room(at, max)) | room(at, max)
+            bulk/SwapInRuns | k.mms.vmaRunLength(mm, va, limitToBlock(at, max)) | limitToBlock(at, max)
             bulk/PteRuns | Math.min(PageTables.BLOCK - | Math.min(PageTables.BLOCK + 1 -
             bulk/Bulk | granule = 0; granule < granules; | granule = 0; granule < granules - 1;
             arch/mte/store/Slab | chunks[object >>> shift] | chunks[0]
@@ -63,7 +63,7 @@ class BulkSeededBugsTest {
     void aFailureIsKeptAsAShortFileThatPassesAfterTheFix() throws Exception {
         String text;
         try (SeededBulkLoader loader = SeededBulkLoader.compile(
-                directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, room(at, max))", "room(at, max)")) {
+                directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, limitToBlock(at, max))", "limitToBlock(at, max)")) {
             text = (String) loader.loadClass(WithBug.class.getName())
                     .getMethod("counterexample")
                     .invoke(null);
