@@ -78,7 +78,7 @@ public record Geometry(
 
     /** Whether the 2^order indices from {@code first} are naturally aligned and below {@code count}. */
     public static boolean aligned(int first, int order, int count) {
-        return (first & (1 << order) - 1) == 0 && first + (1 << order) <= count;
+        return (first & ((1 << order) - 1)) == 0 && first + (1 << order) <= count;
     }
 
     private static void check(String name, int count) {

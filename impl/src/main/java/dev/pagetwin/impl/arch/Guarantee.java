@@ -55,27 +55,39 @@ public enum Guarantee {
         }
     }
 
-    /** The guarantees of an implementation: those whose annotated methods have no unannotated final override. */
+    /** The guarantees that a design gives: those that some method declares, and that no override drops. */
     public static Set<Guarantee> of(ArchHooks design) {
-        Map<Signature, Set<Guarantee>> called = new HashMap<>();
-        Set<Guarantee> broken = EnumSet.noneOf(Guarantee.class);
-        Set<Guarantee> marked = EnumSet.noneOf(Guarantee.class);
-        for (Class<?> c = design.getClass(); c != null; c = c.getSuperclass()) {
-            visit(c, called, marked, broken);
+        Map<Signature, Set<Guarantee>> upheldByOverride = new HashMap<>();
+        Set<Guarantee> revoked = EnumSet.noneOf(Guarantee.class);
+        Set<Guarantee> declared = EnumSet.noneOf(Guarantee.class);
+        for (Class<?> type = design.getClass(); type != null; type = type.getSuperclass()) {
+            collect(type, upheldByOverride, declared, revoked);
         }
-        visit(ArchHooks.class, called, marked, broken);
-        marked.removeAll(broken);
-        return marked;
+        collect(ArchHooks.class, upheldByOverride, declared, revoked);
+        declared.removeAll(revoked);
+        return declared;
     }
 
-    private static void visit(
-            Class<?> c, Map<Signature, Set<Guarantee>> called, Set<Guarantee> marked, Set<Guarantee> broken) {
-        for (Method method : c.getDeclaredMethods()) {
+    /**
+     * Adds the methods of one class. Call it from the subclass upwards, so that the override that really runs is seen
+     * first.
+     *
+     * @param upheldByOverride for each method, the guarantees of the override that runs
+     * @param declared receives every guarantee that a method declares
+     * @param revoked receives every guarantee that a method declares, but its override does not
+     */
+    private static void collect(
+            Class<?> type, Map<Signature, Set<Guarantee>> upheldByOverride, Set<Guarantee> declared, Set<Guarantee> revoked) {
+        for (Method method : type.getDeclaredMethods()) {
             By by = method.getAnnotation(By.class);
-            Set<Guarantee> own = by == null ? Set.of() : new HashSet<>(List.of(by.value()));
-            Set<Guarantee> kept = called.computeIfAbsent(Signature.of(method), s -> own);
-            own.stream().filter(guarantee -> !kept.contains(guarantee)).forEach(broken::add);
-            marked.addAll(own);
+            Set<Guarantee> annotated = by == null ? Set.of() : new HashSet<>(List.of(by.value()));
+            Set<Guarantee> upheld = upheldByOverride.computeIfAbsent(Signature.of(method), s -> annotated);
+            for (Guarantee guarantee : annotated) {
+                if (!upheld.contains(guarantee)) {
+                    revoked.add(guarantee);
+                }
+            }
+            declared.addAll(annotated);
         }
     }
 }

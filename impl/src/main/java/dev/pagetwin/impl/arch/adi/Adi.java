@@ -19,6 +19,9 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * <p>SPARC has no equivalent of {@code PG_mte_tagged}. The model keeps the flag to mark tags that userspace may rely
  * on. It is set when a page is zeroed, copied or restored, and when a PTE allows tag access, whatever the tag memory
  * holds.
+ *
+ * <p>A {@link TagStore} consists of <em>descriptors</em>. Each holds the saved tags of a range of addresses, and counts
+ * its users: the saves that were not restored yet.
  */
 public class Adi implements ArchHooks {
     private static final int DESCRIPTORS = 2;
@@ -162,11 +165,11 @@ public class Adi implements ArchHooks {
      */
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
-        int live = store.covering(va);
-        if (!env().allocTagBuffer() || (live < 0 && !store.hasFree())) {
+        int existing = store.covering(va);
+        if (!env().allocTagBuffer() || (existing < 0 && !store.hasFree())) {
             return false;
         }
-        int descriptor = live < 0 ? store.claim(va, Ids.vpn(env().geometry().vas() - 1)) : live;
+        int descriptor = existing < 0 ? store.claim(va, Ids.vpn(env().geometry().vas() - 1)) : existing;
         byte[] packed = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, packed);
         store.put(descriptor, va, packed);

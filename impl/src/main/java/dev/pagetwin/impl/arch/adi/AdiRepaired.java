@@ -60,6 +60,7 @@ public class AdiRepaired extends Adi {
         }
     }
 
+    /** Drops the reference on the descriptor of this address, if there is one, which frees its saved tags. */
     private void drop(int mm, @VpnNo int va) {
         int descriptor = store(mm).covering(va);
         if (descriptor >= 0) {
@@ -95,6 +96,9 @@ public class AdiRepaired extends Adi {
         }
     }
 
+    /**
+     * Gives the address {@code to} a descriptor with a copy of the tags that are saved for {@code from}, if any are.
+     */
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).covering(from);
         if (descriptor >= 0) {

@@ -9,11 +9,18 @@ import java.util.Arrays;
  * and a count of its users. A descriptor without users is free.
  */
 final class TagStore {
+    /** The most pages that a descriptor covers. */
     private final int span;
+
     private final int tagBytes;
+
+    /** The first page of each descriptor's range. */
     private final @VpnNo int[] start;
+
     private final @VpnNo int[] end;
     private final int[] users;
+
+    /** For each descriptor, the packed tags of the pages of its range, one page after the other. */
     private final byte[][] tags;
 
     /**
@@ -86,8 +93,8 @@ final class TagStore {
     }
 
     /** Adds 1 or -1 to the saturating user count. At zero, frees the range's saved tags. */
-    void use(int descriptor, int more) {
-        users[descriptor] = Math.min(users[descriptor] + more, Byte.MAX_VALUE);
+    void use(int descriptor, int delta) {
+        users[descriptor] = Math.min(users[descriptor] + delta, Byte.MAX_VALUE);
         if (users[descriptor] == 0) {
             Arrays.fill(tags[descriptor], (byte) 0);
             start[descriptor] = Ids.vpn(0);
@@ -104,7 +111,10 @@ final class TagStore {
         return Arrays.copyOfRange(tags[descriptor], at, at + tagBytes);
     }
 
-    /** The number of longs that {@link #save} writes. */
+    /**
+     * The number of longs that {@link #save} writes: for each descriptor its start, end and users, and one per tag
+     * byte.
+     */
     int words() {
         return users.length * (3 + tags[0].length);
     }

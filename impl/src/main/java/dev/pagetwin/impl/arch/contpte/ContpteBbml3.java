@@ -6,9 +6,9 @@ import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.spec.id.Cpu;
 
 /**
- * contpte as since Linux 6.17: on a CPU that allows it, a fold or an unfold leaves out the flush. A TLB may then hold
- * entries of both sizes, but they translate alike, and the flush for the next change of a page removes all entries for
- * that page.
+ * contpte as of Linux 6.17: on a CPU with break-before-make level 3, a fold or an unfold leaves out the TLB flush. A
+ * TLB may then hold entries for both the block and a single page. That is safe, because they translate alike, and the
+ * flush for the next change of a page removes all entries for that page.
  */
 public class ContpteBbml3 extends ContpteTables {
     public ContpteBbml3(Geometry geometry, Frames frames, ArchHooks arch) {
@@ -22,11 +22,12 @@ public class ContpteBbml3 extends ContpteTables {
         }
     }
 
+    /** Whether the CPU tolerates TLB entries of two sizes for one address. */
     protected boolean allowsTwoSizes() {
         return cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS;
     }
 
-    /** The new flags only allow more, so another CPU takes at most a spurious fault. */
+    /** Flushes only this CPU. The new flags only allow more, so another CPU takes at most a spurious fault. */
     @Override
     protected void flushFlags(int mm, int va) {
         flushedLocally(mm, first(va), block());

@@ -13,23 +13,28 @@ import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 
 /**
- * arm64's contpte layer, transparent to core mm. An aligned block of PTEs that maps one folio contiguously has
- * {@code PTE_CONT} in all PTEs or in none.
+ * arm64's contpte layer, which core mm does not see. A <em>block</em> is an aligned group of {@code CONT_PTES} PTEs. If
+ * a block maps consecutive, aligned pages of one folio with equal attributes, the layer <em>folds</em> it: it sets
+ * {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of a block changes, the layer
+ * <em>unfolds</em> it, and clears the bit in all.
  *
- * <p>Changing part of a block unfolds it first. Hardware may set the young and dirty bits in any PTE of a block, so
- * reads gather them from all. The large folio presets check this.
+ * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so reads <em>gather</em> them from all. In
+ * this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
  *
- * <p>Each accessor includes the TLB flush that its core mm caller would do for the requested PTEs. Any wider flush
- * belongs to the contpte layer.
+ * <p>Each accessor includes the TLB flush that its caller in core mm would do for the requested PTEs. Any wider flush
+ * belongs to the contpte layer. The small protected methods exist so that a seeded bug or a variant can override one
+ * decision.
  */
 public class ContpteTables extends PageTables {
     /**
-     * A seeded bug may leave a block malformed for good. The lockless reader then gives up, and the monitors name the
-     * bug.
+     * A seeded bug may leave a block malformed for good. The lockless reader then gives up after this many retries, so
+     * that the checker can report the bug instead of hanging.
      */
     private static final int MAX_LOCKLESS_RETRIES = 16;
 
+    /** {@code CONT_PTES}: the number of PTEs in a block, a power of two. */
     private final int block;
+
     private final Frames frames;
     private final ArchHooks arch;
 
@@ -40,15 +45,16 @@ public class ContpteTables extends PageTables {
         this.arch = arch;
     }
 
-    // ---- words
+    // ---- blocks
 
+    /** The address of the first PTE in the block of {@code va}. */
     protected final int first(int va) {
         return va & -block;
     }
 
     // ---- fold and unfold
 
-    /** {@code contpte_try_fold}, after a PTE was written. */
+    /** {@code contpte_try_fold}: folds the block if the PTE that was just written is its last, and completes it. */
     protected void tryFold(int mm, int va, long pte) {
         if (isLastOfBlock(va)
                 && isLastFrame(pte)
@@ -60,14 +66,15 @@ public class ContpteTables extends PageTables {
     }
 
     protected boolean isLastOfBlock(int va) {
-        return block > 1 && (va & block - 1) == block - 1;
+        return block > 1 && (va & (block - 1)) == block - 1;
     }
 
     /** Whether the block ending with this PTE would start at an aligned PFN. */
     protected boolean isLastFrame(long pte) {
-        return !PteCodec.isPresent(pte) || (PteCodec.pfn(pte) & block - 1) == block - 1;
+        return !PteCodec.isPresent(pte) || (PteCodec.pfn(pte) & (block - 1)) == block - 1;
     }
 
+    /** Whether the PTE validly maps a page other than the zero page, and is not folded yet. */
     protected boolean isFoldable(long pte) {
         return PteCodec.isPresent(pte) && PteCodec.isValid(pte) && !PteCodec.isCont(pte);
     }
@@ -75,8 +82,8 @@ public class ContpteTables extends PageTables {
     /** Whether the folio mapped by the block's last PTE covers the whole block. */
     protected boolean isOneFolio(int mm, int va, long pte) {
         @PfnNo int head = frames.head(PteCodec.pfn(pte));
-        int start = va - (PteCodec.pfn(pte) - head);
-        return start <= first(va);
+        int headVa = va - (PteCodec.pfn(pte) - head);
+        return headVa <= first(va);
     }
 
     /** Whether all PTEs of the block map consecutive PFNs and match, ignoring young, dirty and {@code PTE_CONT}. */
@@ -100,7 +107,12 @@ public class ContpteTables extends PageTables {
         }
     }
 
-    /** {@code contpte_convert}: break, flush, make. */
+    /**
+     * {@code contpte_convert}: folds the block of {@code va} if {@code cont}, and otherwise unfolds it. As
+     * break-before-make requires, it clears all PTEs of the block, flushes the TLB, and writes them anew.
+     *
+     * @param pte the PTE at {@code va}, from which the others are derived
+     */
     protected void convert(int mm, int va, long pte, boolean cont) {
         int first = first(va);
         long start = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
@@ -160,8 +172,8 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * {@code contpte_ptep_get_lockless}: starts again whenever a PTE turns out not to be of the block that it began
-     * with.
+     * {@code contpte_ptep_get_lockless}: gathers young and dirty without the page table lock. Another CPU may change
+     * the block meanwhile, so the reader starts again whenever a neighbour does not match the PTE that it read first.
      */
     @Override
     public long getLockless(int mm, @VpnNo int va) {
@@ -213,13 +225,16 @@ public class ContpteTables extends PageTables {
         if (!PteCodec.isCont(word(mm, va))) {
             super.setAccessFlags(mm, va, stripped(pte));
         } else if (grants(mm, va, pte)) {
+            // There is nothing to change.
             return;
         } else if (PteCodec.prot(word(mm, va)) == PteCodec.prot(pte)) {
+            // Only young or dirty changes. Set them in every PTE, so that the block stays folded.
             for (int i = first(va); i < first(va) + block; i++) {
                 update(mm, i, word -> PteCodec.withFlagsOf(word, pte));
             }
             flushFlags(mm, va);
         } else {
+            // The protection of one page changes.
             tryUnfold(mm, va);
             super.setAccessFlags(mm, va, stripped(pte));
         }
@@ -270,7 +285,11 @@ public class ContpteTables extends PageTables {
 
     // ---- several PTEs
 
-    /** @throws RepError if a PTE of the range is populated */
+    /**
+     * Writes the blocks that the range covers wholly as folded, and the PTEs before and after them as they are.
+     *
+     * @throws RepError if a PTE of the range is populated
+     */
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
         long existingBits = PteCodec.NONE;
@@ -281,13 +300,15 @@ public class ContpteTables extends PageTables {
             throw new RepError("set_ptes over a populated PTE, count " + count + " from va " + va);
         }
         long word = PteCodec.withoutCont(pte);
-        boolean folds = block > 1 && (va - PteCodec.pfn(pte) & block - 1) == 0 && isFoldable(word);
+        boolean alignedAlike = ((va - PteCodec.pfn(pte)) & (block - 1)) == 0;
+        boolean folds = block > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
-        int from = folds ? Math.min(first(va + block - 1), end) : end;
-        int to = Math.max(from, first(end));
-        super.setAll(mm, va, word, from - va);
-        super.setAll(mm, Ids.vpn(from), PteCodec.withCont(PteCodec.advance(word, from - va)), to - from);
-        super.setAll(mm, Ids.vpn(to), PteCodec.advance(word, to - va), end - to);
+        int foldedStart = folds ? Math.min(first(va + block - 1), end) : end;
+        int foldedEnd = Math.max(foldedStart, first(end));
+        long firstFolded = PteCodec.withCont(PteCodec.advance(word, foldedStart - va));
+        super.setAll(mm, va, word, foldedStart - va);
+        super.setAll(mm, Ids.vpn(foldedStart), firstFolded, foldedEnd - foldedStart);
+        super.setAll(mm, Ids.vpn(foldedEnd), PteCodec.advance(word, foldedEnd - va), end - foldedEnd);
     }
 
     @Override
@@ -296,10 +317,12 @@ public class ContpteTables extends PageTables {
         return super.getAndClearAll(mm, va, count);
     }
 
+    /** The unfolding before a range is cleared. */
     protected void unfoldToClear(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
 
+    /** The unfolding before a range is write-protected. */
     protected void unfoldToProtect(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
@@ -312,6 +335,7 @@ public class ContpteTables extends PageTables {
         unfoldLast(mm, va, count);
     }
 
+    /** Unfolds the block in which the range ends, unless the range reaches the end of that block. */
     protected void unfoldLast(int mm, int va, int count) {
         if (first(va + count) != va + count) {
             tryUnfold(mm, va + count - 1);
@@ -338,6 +362,7 @@ public class ContpteTables extends PageTables {
         return PteCodec.isCont(word) ? PteCodec.withCont(pte) : pte;
     }
 
+    /** Widens the range to whole folded blocks, and clears the flags without unfolding. */
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
         int from = PteCodec.isCont(word(mm, va)) ? first(va) : va;
@@ -365,10 +390,13 @@ public class ContpteTables extends PageTables {
     }
 
     /**
-     * Runs another implementation of {@code clear_flush_young_ptes}, and checks its result. Reclaim would evict a folio
-     * by that, and the model does not.
+     * Runs a design's {@code clear_flush_young_ptes}, and checks its answer to whether the PTEs were young. Linux's
+     * reclaim acts on that answer, but the model does not, so a wrong one would otherwise go unnoticed.
      *
-     * @throws WrongYoungBit if the result is not whether one of the PTEs, or of their blocks, was young
+     * <p>The answer must be true if one of the PTEs was young. It may be true if another PTE of their blocks was, or if
+     * another CPU races with the step.
+     *
+     * @throws WrongYoungBit if the answer is wrong
      */
     protected final void checkingYoung(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
@@ -415,6 +443,7 @@ public class ContpteTables extends PageTables {
         return "";
     }
 
+    /** Checks the block of one PTE that has {@code PTE_CONT}. The labels I1 to I4 number the invariants of contpte. */
     private String malformed(int mm, int va, long word) {
         int first = first(va);
         if (first + block > vas()) {
@@ -433,7 +462,7 @@ public class ContpteTables extends PageTables {
             }
         }
         int start = PteCodec.pfn(word) - (va - first);
-        if ((start & block - 1) != 0) {
+        if ((start & (block - 1)) != 0) {
             return "I2: contpte block starts at an unaligned PFN";
         }
         @PfnNo int head = frames.head(Ids.pfn(start));

@@ -10,7 +10,11 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Objects;
 
-/** Page tables whose accessors are those of a design. Hardware, and core mm's own flushes, are as in the reference. */
+/**
+ * Page tables that forward each PTE accessor to a design's {@link PageTableHooks}, and then do the TLB flush that core
+ * mm would do. The design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. Hardware
+ * updates and the checks of well-formed blocks are inherited from the reference.
+ */
 public final class HookedPageTables extends ContpteTables {
     private final PageTableHooks design;
     private final Frames frames;

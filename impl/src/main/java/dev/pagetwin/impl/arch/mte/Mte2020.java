@@ -30,7 +30,10 @@ public class Mte2020 extends MteSwapTags {
         }
     }
 
-    /** {@code mte_sync_tags}: two processes that share a swapped page both restore it. */
+    /**
+     * {@code mte_sync_tags}: restores the saved tags if the old PTE is a swap entry that has some, and otherwise zeroes
+     * the tags of an untagged page. If two processes share a swapped page, both restore it.
+     */
     private void syncTags(long oldPte, @PfnNo int pfn) {
         byte[] packed = PteCodec.isSwap(oldPte) ? savedTags(slot(oldPte)) : null;
         if (packed != null && (restoresTwice() || !env().tagged(pfn))) {
@@ -49,7 +52,7 @@ public class Mte2020 extends MteSwapTags {
         return true;
     }
 
-    /** Sets {@code PG_mte_tagged}, then writes the tags. */
+    /** Sets {@code PG_mte_tagged}, and only then runs {@code tags}, which writes the tags. */
     protected void flag(@PfnNo int pfn, Runnable tags) {
         env().setTagged(pfn);
         tags.run();

@@ -75,6 +75,6 @@ public class MteCached extends MteSwapTags {
     }
 
     private int wordsOfBits() {
-        return (env().geometry().slots() + 63) >> 6;
+        return (env().geometry().slots() + Long.SIZE - 1) / Long.SIZE;
     }
 }

@@ -12,12 +12,15 @@ import java.util.function.Consumer;
  * MTE swap patch series. Restore cannot do I/O, so saved tags are prefetched when the slot is read and stay in memory
  * while it has {@code SWAP_HAS_CACHE}. A page that never left the swap cache still has {@code PG_mte_tagged} and needs
  * no restore.
+ *
+ * <p>Nothing tells this class when a slot loses {@code SWAP_HAS_CACHE}. So every few slot reads it scans the prefetched
+ * tags, and releases those that are no longer needed.
  */
 public class MteSpilled extends MteSwapTags {
-    private static final int FEW = 8;
+    private static final int MIN_READS_BETWEEN_SCANS = 8;
 
     /** Slot reads until the next scan for unneeded prefetched tags. */
-    private int readsLeft = FEW;
+    private int readsLeft = MIN_READS_BETWEEN_SCANS;
 
     /** The prefetched tags that were still needed at the last scan. */
     private int needed;
@@ -35,21 +38,26 @@ public class MteSpilled extends MteSwapTags {
     @Override
     public void swapSlotRead(@SlotNo int slot) {
         if (--readsLeft == 0) {
-            scan();
+            releaseUnneededPrefetches();
         }
         stage(slot);
     }
 
-    private void scan() {
+    private void releaseUnneededPrefetches() {
         needed = unstage();
-        readsLeft = FEW + needed;
+        readsLeft = MIN_READS_BETWEEN_SCANS + needed;
     }
 
-    /** Prefetched tags do not count towards the limit, so only the scans keep them from piling up. */
+    /**
+     * Also reports prefetched tags that pile up. They do not count towards the memory limit, so only the scans bound
+     * them.
+     */
     @Override
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
-        if (tagStore().unstage(key -> true) > FEW + 2 * needed) {
+        // Each read since the last scan may have added one to those that were needed then.
+        int prefetched = tagStore().unstage(key -> true);
+        if (prefetched > MIN_READS_BETWEEN_SCANS + 2 * needed) {
             report.accept("prefetched tags that no swap-in needs");
         }
     }
@@ -70,6 +78,6 @@ public class MteSpilled extends MteSwapTags {
                 stage(Ids.slot(slot));
             }
         }
-        scan();
+        releaseUnneededPrefetches();
     }
 }

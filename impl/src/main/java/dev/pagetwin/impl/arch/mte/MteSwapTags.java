@@ -19,9 +19,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Mainline arm64's saved tags ({@code mteswap.c}), keyed by swap entry. Tags are saved once per folio before writeback,
  * kept after a restore, and freed with the slot. Nothing is saved for a page without {@code PG_mte_tagged}.
+ *
+ * <p>This is the reference design. It keeps the tags in a {@link SavedTagStore}, and its subclasses choose another
+ * store or change one action. {@code Guarantee.By} marks the methods on whose behaviour the bulk operations rely.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
+    /** A key has the swap type in the bits from here up, and the swap offset below. */
     private static final int TYPE_SHIFT = 58;
+
     private static final long[] NOTHING = {};
 
     private final IntFunction<? extends SavedTagStore> maker;
@@ -30,10 +35,11 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** Scratch buffer for restore, which must not allocate. */
     private byte[] found = new byte[0];
 
+    /** Scratch buffer for the tags that are being saved. */
     private byte[] saving = new byte[0];
 
     /** Slots with saved tags per swap type, so that swapoff can usually skip its scan. */
-    private final int[] countByDevice = new int[1 << Long.SIZE - TYPE_SHIFT];
+    private final int[] countByDevice = new int[1 << (Long.SIZE - TYPE_SHIFT)];
 
     /** Allocates a separate buffer for each page's saved tags. */
     public MteSwapTags() {
@@ -45,7 +51,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         this.maker = maker;
     }
 
-    /** The store for saved tags. */
+    /**
+     * The store for saved tags. The first call creates it and the scratch buffers, since their size is known only after
+     * {@link #attach}.
+     */
     protected final SavedTagStore tagStore() {
         SavedTagStore created = tagStore;
         if (created == null) {
@@ -70,6 +79,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         if (!env().allocTagBuffer()) {
             return saveFailed(pfn, slot);
         }
+        // Makes sure that the scratch buffer exists.
         tagStore();
         env().readTags(pfn, saving);
         return store(slot, saving);
@@ -86,14 +96,15 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     }
 
     private boolean put(long key, byte[] tags) {
-        int before = tagStore().size();
-        boolean kept = tagStore().put(key, tags);
-        count(key, before);
-        return kept;
+        int sizeBefore = tagStore().size();
+        boolean stored = tagStore().put(key, tags);
+        updateDeviceCount(key, sizeBefore);
+        return stored;
     }
 
-    private void count(long key, int before) {
-        countByDevice[(int) (key >>> TYPE_SHIFT)] += tagStore().size() - before;
+    /** Adds the store's change in size to the count of the key's swap device. */
+    private void updateDeviceCount(long key, int sizeBefore) {
+        countByDevice[(int) (key >>> TYPE_SHIFT)] += tagStore().size() - sizeBefore;
     }
 
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
@@ -111,9 +122,9 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     /** Frees the slot's saved tags, if any. */
     protected final void erase(@SlotNo int slot) {
         long key = key(slot);
-        int before = tagStore().size();
+        int sizeBefore = tagStore().size();
         tagStore().remove(key);
-        count(key, before);
+        updateDeviceCount(key, sizeBefore);
     }
 
     /** Prefetches the slot's saved tags into memory for {@link #swapRestore}. */
@@ -230,7 +241,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
             if (tags != null) {
                 saved[at++] = slot;
                 for (int i = 0; i < tags.length; i++) {
-                    saved[at + (i >> 3)] |= (tags[i] & 0xffL) << ((i & 7) << 3);
+                    saved[at + i / Long.BYTES] |= (tags[i] & 0xffL) << shiftInWord(i);
                 }
                 at += words;
             }
@@ -248,13 +259,18 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         for (int at = 0; at < saved.length; at += 1 + words) {
             byte[] tags = saving;
             for (int i = 0; i < tags.length; i++) {
-                tags[i] = (byte) (saved[at + 1 + (i >> 3)] >>> ((i & 7) << 3));
+                tags[i] = (byte) (saved[at + 1 + i / Long.BYTES] >>> shiftInWord(i));
             }
             put(key(Ids.slot((int) saved[at])), tags);
         }
     }
 
+    /** The position, in bits, of a page's byte {@code i} within its word of a snapshot. */
+    private static int shiftInWord(int i) {
+        return (i % Long.BYTES) * Byte.SIZE;
+    }
+
     private int wordsPerPage() {
-        return (env().geometry().tagBytes() + 7) >> 3;
+        return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
     }
 }

@@ -15,10 +15,16 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Tag storage whose blocks a design takes and releases. The inherited counts say which blocks it must hold. */
+/**
+ * Dynamic tag storage under a design's {@link TagStorageHooks}. The design takes and releases blocks through the
+ * {@link TagStorageEnv} from {@link #newEnv}, and {@link #taken} records which it holds. The superclass still counts
+ * the pages with tags in each block. Those counts say which blocks the design must hold, and which it has leaked.
+ */
 public final class HookedTagStorage extends TagStorage {
     private final Geometry geometry;
     private final TagStorageHooks design;
+
+    /** Whether the design overrides {@link TagStorageHooks#reclaim}, and so may keep idle blocks until it is asked. */
     private final boolean reclaims;
 
     /** 1 at the first frame of each block that the design has taken. */
@@ -97,7 +103,7 @@ public final class HookedTagStorage extends TagStorage {
         }
     }
 
-    // The design does these three things, through its services.
+    // The next three methods do nothing, because the design takes, releases and cleans blocks itself.
 
     @Override
     protected void switchToTags(@PfnNo int block) {}
@@ -118,7 +124,8 @@ public final class HookedTagStorage extends TagStorage {
     public void leakedTags(Consumer<String> report) {
         super.leakedTags(report);
         for (int block = 0; block < taken.length; block++) {
-            // Without the hook, nothing can release an idle block when it is needed.
+            // A design with the reclaim hook has leaked a block that it still holds after data has moved in.
+            // One without the hook has leaked any block without users, since nothing will ask for it.
             boolean lost = reclaims
                     ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
                     : isDynamic() && super.users(Ids.pfn(block)) == 0;

@@ -36,8 +36,8 @@ public abstract class RfcBlockRange extends BlockRange {
         return region().holds(pfn) && region().hasBlock(first(pfn));
     }
 
-    private static int up(int number, int by) {
-        return (number + by - 1) / by;
+    private static int divideRoundingUp(int number, int divisor) {
+        return (number + divisor - 1) / divisor;
     }
 
     /** RFC v1 and v2: as many blocks as there are tag pages, whatever a block's size. */
@@ -60,7 +60,7 @@ public abstract class RfcBlockRange extends BlockRange {
 
         @Override
         protected int count(int pages) {
-            return up(tagPages(pages), region().block());
+            return divideRoundingUp(tagPages(pages), region().block());
         }
     }
 
@@ -75,8 +75,8 @@ public abstract class RfcBlockRange extends BlockRange {
 
         @Override
         protected int count(int pages) {
-            int blocks = up(tagPages(pages), region().block());
-            return up(blocks, region().block());
+            int blocks = divideRoundingUp(tagPages(pages), region().block());
+            return divideRoundingUp(blocks, region().block());
         }
     }
 }

@@ -15,8 +15,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
- * Dynamic tag storage: blocks, identified by their first PFN, and tags saved by PFN for pages without storage. A block
- * is <em>claimed</em> while a page fault is reserving it.
+ * Dynamic tag storage. The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a
+ * fixed range of data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by
+ * its first PFN.
+ *
+ * <p>The <em>users</em> of a block are the pages that have reserved it for their tags. A block is <em>claimed</em>
+ * while a page fault is reserving it. The tags of a page without storage are <em>parked</em>: saved in a map by PFN,
+ * until the page gets storage or is freed.
+ *
+ * <p>On a machine without tag storage regions, {@link #isDynamic} is false and every page has storage.
  *
  * <table>
  *   <caption>Block states</caption>
@@ -25,7 +32,9 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *   <tr><td>data, used</td><td>0</td><td>no</td><td>some allocated</td><td>free, {@link #claim}</td></tr>
  *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, and no new ones</td><td>{@link #take}, {@link #abort}</td></tr>
  *   <tr><td>tags</td><td>1 or more</td><td>either</td><td>free</td><td>{@link #free} of the last user</td></tr>
- * </table> Blocks that already hold tags are claimed too, so that they cannot be released during the reservation.
+ * </table>
+ *
+ * <p>Blocks that already hold tags are claimed too, so that they cannot be released during the reservation.
  */
 public class TagStorage {
     private static final int NO_REGION = -1;
@@ -35,20 +44,30 @@ public class TagStorage {
 
     private final Claim policy;
     private final int tagBytes;
+
+    /** The block arithmetic of each region. */
     private final BlockRange[] ranges;
+
     private final TagRegion[] regions;
 
     /** The region of each data frame. Empty without dynamic tag storage. */
     private final int[] regionOf;
 
-    private final @PfnNo int[] around;
+    /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
+    private final @PfnNo int[] blockOfFrame;
 
     /** The number of pages with tags in each block, indexed by its first PFN. */
     private final int[] users;
 
+    /** 1 at the first PFN of each claimed block. */
     private final byte[] claimed;
+
+    /** The packed tags of pages without storage, by PFN. */
     private final IntObjectHashMap<byte[]> parked = new IntObjectHashMap<>();
+
     private @Nullable HardwareListener listener;
+
+    /** Whether the running code is in atomic context, and so must not sleep. */
     private boolean atomic;
 
     /** The reference implementation. */
@@ -65,7 +84,7 @@ public class TagStorage {
         ranges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
         int n = regions.length == 0 ? 0 : geometry.frames();
         regionOf = new int[n];
-        around = new @PfnNo int[n];
+        blockOfFrame = new @PfnNo int[n];
         users = new int[n];
         claimed = new byte[n];
         if (policy == Claim.ALWAYS) {
@@ -73,15 +92,15 @@ public class TagStorage {
         }
         for (int i = 0; i < n; i++) {
             regionOf[i] = NO_REGION;
-            around[i] = Ids.NO_PFN;
+            blockOfFrame[i] = Ids.NO_PFN;
         }
-        for (int r = 0; r < regions.length; r++) {
-            TagRegion region = regions[r];
+        for (int regionIndex = 0; regionIndex < regions.length; regionIndex++) {
+            TagRegion region = regions[regionIndex];
             for (int i = 0; i < region.memPages(); i++) {
-                regionOf[region.memStart() + i] = r;
+                regionOf[region.memStart() + i] = regionIndex;
             }
             for (int i = 0; i < region.tagPages(); i++) {
-                around[region.tagStart() + i] = Ids.pfn(region.tagStart() + i - i % region.block());
+                blockOfFrame[region.tagStart() + i] = Ids.pfn(region.tagStart() + i - i % region.block());
             }
         }
     }
@@ -92,6 +111,7 @@ public class TagStorage {
 
     // ---- queries
 
+    /** Whether the machine has tag storage that may be reused for data. */
     public boolean isDynamic() {
         return regions.length > 0;
     }
@@ -113,7 +133,7 @@ public class TagStorage {
 
     /** Whether the frame is tag storage. */
     public boolean isStorage(@PfnNo int frame) {
-        return isDynamic() && around[frame] != Ids.NO_PFN;
+        return isDynamic() && blockOfFrame[frame] != Ids.NO_PFN;
     }
 
     /** Whether the page has usable tag storage. */
@@ -126,8 +146,8 @@ public class TagStorage {
         if (!isStorage(frame)) {
             return false;
         }
-        boolean apart = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);
-        return apart || users[around[frame]] > 0 || claimed[around[frame]] != 0;
+        boolean allReserved = policy == Claim.ALWAYS || (policy == Claim.WHEN_TAGGED && anyTaggedVma);
+        return allReserved || users[blockOfFrame[frame]] > 0 || claimed[blockOfFrame[frame]] != 0;
     }
 
     /** Whether all tag storage is reserved while any {@code VM_MTE} VMA exists. */
@@ -137,12 +157,12 @@ public class TagStorage {
 
     /** Whether the folio's migration destination must support tags. */
     public boolean needsTaggableDestination(@PfnNo int pfn) {
-        boolean wanted = false;
+        boolean usesTags = false;
         for (int i = 0; isDynamic() && i < frames.pages(pfn); i++) {
             @PfnNo int subpage = Ids.pfn(frames.head(pfn) + i);
-            wanted |= frames.reserved(subpage) || tagged(subpage);
+            usesTags |= frames.reserved(subpage) || tagged(subpage);
         }
-        return wanted;
+        return usesTags;
     }
 
     /** The number of pages with tags in the block that starts at this PFN. */
@@ -152,7 +172,7 @@ public class TagStorage {
 
     /** The block that a frame of tag storage lies in, or {@link Ids#NO_PFN}. */
     public @PfnNo int blockAround(@PfnNo int frame) {
-        return isDynamic() ? around[frame] : Ids.NO_PFN;
+        return isDynamic() ? blockOfFrame[frame] : Ids.NO_PFN;
     }
 
     // ---- the blocks of a range of pages
@@ -168,12 +188,13 @@ public class TagStorage {
      */
     protected final boolean visit(@PfnNo int pfn, int pages, Visitor visitor) {
         for (int at = pfn; at < pfn + pages; ) {
-            int r = regionOf[at];
-            if (r == NO_REGION) {
+            int regionIndex = regionOf[at];
+            if (regionIndex == NO_REGION) {
                 return false;
             }
-            int n = Math.min(pfn + pages, regions[r].memStart() + regions[r].memPages()) - at;
-            BlockRange range = ranges[r];
+            // The part of the range that lies in this region.
+            int n = Math.min(pfn + pages, regions[regionIndex].memStart() + regions[regionIndex].memPages()) - at;
+            BlockRange range = ranges[regionIndex];
             if (!range.fits(at, n)) {
                 return false;
             }
@@ -191,15 +212,15 @@ public class TagStorage {
 
     /** Applies a change to each tag storage block of a page range. */
     private void forEachBlock(@PfnNo int pfn, int pages, BlockChange change) {
-        visit(pfn, pages, (block, more) -> {
-            change.of(block, more);
+        visit(pfn, pages, (block, addedUsers) -> {
+            change.apply(block, addedUsers);
             return true;
         });
     }
 
     /** An update to one tag storage block. */
     private interface BlockChange {
-        void of(@PfnNo int block, int addedUsers);
+        void apply(@PfnNo int block, int addedUsers);
     }
 
     /** Whether no frame of a block holds data. */
@@ -210,7 +231,7 @@ public class TagStorage {
                 return false;
             }
             i++;
-        } while (i < around.length && around[i] == block);
+        } while (i < blockOfFrame.length && blockOfFrame[i] == block);
         return true;
     }
 
@@ -227,28 +248,32 @@ public class TagStorage {
 
     /** Whether each block of these pages holds tags already, or is free and not claimed. */
     public boolean canReserveNow(@PfnNo int head, int pages) {
-        return visit(head, pages, (block, more) -> ready(block));
+        return visit(head, pages, (block, addedUsers) -> canTakeNow(block));
     }
 
-    private boolean ready(@PfnNo int block) {
+    /** Whether the block holds tags already, or is free and not claimed. */
+    private boolean canTakeNow(@PfnNo int block) {
         return users[block] > 0 || (claimed[block] == 0 && empty(block));
     }
 
     /** Starts reserving a folio's tag storage blocks, which prevents their use for data and their release. */
     public void claim(@PfnNo int pfn) {
         mightSleep();
-        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, true));
+        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, true));
     }
 
     private void setClaimed(@PfnNo int block, boolean value) {
         claimed[block] = (byte) (value ? 1 : 0);
     }
 
-    /** The folio's next tag storage block. {@link Ids#NO_PFN} starts and ends the iteration. */
+    /**
+     * The folio's tag storage block that follows {@code after}, or its first if that is {@link Ids#NO_PFN}. Returns
+     * {@link Ids#NO_PFN} after the last.
+     */
     public @PfnNo int nextBlock(@PfnNo int pfn, @PfnNo int after) {
         int[] found = {Ids.NO_PFN};
         boolean[] passed = {after == Ids.NO_PFN};
-        visit(frames.head(pfn), frames.pages(pfn), (block, more) -> {
+        visit(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> {
             if (passed[0]) {
                 found[0] = block;
                 return false;
@@ -263,9 +288,9 @@ public class TagStorage {
     public void finish(@PfnNo int pfn) {
         @PfnNo int head = frames.head(pfn);
         int pages = frames.pages(pfn);
-        forEachBlock(head, pages, (block, more) -> {
+        forEachBlock(head, pages, (block, addedUsers) -> {
             setClaimed(block, false);
-            take(block, more);
+            take(block, addedUsers);
         });
         setReserved(head, pages);
         for (int i = 0; i < pages; i++) {
@@ -275,15 +300,15 @@ public class TagStorage {
 
     /** Aborts a reservation. Blocks without users become available for data. */
     public void abort(@PfnNo int pfn) {
-        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, more) -> setClaimed(block, false));
+        forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, false));
     }
 
     /** Adds references to a tag storage block, invalidating its data cache lines before the first. */
-    protected void take(@PfnNo int block, int more) {
+    protected void take(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
         }
-        users[block] += more;
+        users[block] += addedUsers;
     }
 
     /** Called before a block gets its first user. */
@@ -342,8 +367,9 @@ public class TagStorage {
         return frames.reserved(head);
     }
 
-    protected void release(@PfnNo int block, int less) {
-        users[block] -= less;
+    /** Drops references to a block, which goes back to the page allocator after the last. */
+    protected void release(@PfnNo int block, int removedUsers) {
+        users[block] -= removedUsers;
         if (users[block] == 0) {
             switchToData(block);
         }
@@ -352,8 +378,8 @@ public class TagStorage {
     /** Called when a block has lost its last user. */
     protected void switchToData(@PfnNo int block) {
         reportReleased(block);
-        // This class cleans a block whether or not data has used it. To tell the two apart would only multiply its
-        // states.
+        // Report the block as dirty at once. This class cleans it before its next use anyway, so tracking whether
+        // data really used it would only add states for the checker to explore.
         if (listener != null) {
             listener.dataWritten(block);
         }
@@ -380,6 +406,7 @@ public class TagStorage {
         return frames.tagged(pfn) || isParked(pfn);
     }
 
+    /** Whether the page's tags are saved by PFN, because it has no storage. */
     public boolean isParked(@PfnNo int pfn) {
         return isDynamic() && parked.containsKey(pfn);
     }
@@ -453,12 +480,12 @@ public class TagStorage {
         if (users.length == 0) {
             return;
         }
-        byte[] kept = new byte[users.length * (1 + tagBytes)];
+        byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
         parked.forEachKeyValue((pfn, packed) -> {
-            kept[pfn * (1 + tagBytes)] = 1;
-            System.arraycopy(packed, 0, kept, pfn * (1 + tagBytes) + 1, tagBytes);
+            parkedBytes[pfn * (1 + tagBytes)] = 1;
+            System.arraycopy(packed, 0, parkedBytes, pfn * (1 + tagBytes) + 1, tagBytes);
         });
-        out.put(kept);
+        out.put(parkedBytes);
     }
 
     public void load(Snapshot.Reader in) {
@@ -467,13 +494,13 @@ public class TagStorage {
         if (users.length == 0) {
             return;
         }
-        byte[] kept = new byte[users.length * (1 + tagBytes)];
-        in.get(kept);
+        byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
+        in.get(parkedBytes);
         parked.clear();
         for (int pfn = 0; pfn < users.length; pfn++) {
             int at = pfn * (1 + tagBytes);
-            if (kept[at] != 0) {
-                parked.put(pfn, Arrays.copyOfRange(kept, at + 1, at + 1 + tagBytes));
+            if (parkedBytes[at] != 0) {
+                parked.put(pfn, Arrays.copyOfRange(parkedBytes, at + 1, at + 1 + tagBytes));
             }
         }
     }

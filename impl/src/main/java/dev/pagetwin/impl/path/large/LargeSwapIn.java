@@ -72,7 +72,7 @@ public class LargeSwapIn extends KernelPath {
 
     /** The index, within a folio of this order, of the page that is read from the slot. */
     private static int indexInFolio(@SlotNo int slot, int order) {
-        return slot & (1 << order) - 1;
+        return slot & ((1 << order) - 1);
     }
 
     /**

@@ -3,24 +3,40 @@ package dev.pagetwin.impl.arch.mte.store;
 import java.util.Arrays;
 
 /**
- * Saved tags compressed with {@link TagRuns}. An encoding of at most 62 bits is stored inline in the index, a longer
- * one in the smallest slab size class that fits. Tags that do not compress into a smaller class are stored raw, so the
- * cost never exceeds the raw tags plus the index value.
+ * Saved tags compressed with {@link TagRuns}. A {@link SlotIndex} maps each key to a long, whose low two bits say where
+ * the tags are:
  *
- * <p>The low two bits of an index value are 1 for an inline encoding, held in the other bits, or 2 for a slab object.
- * In that case bits 2 to 7 are the size class (the last is raw) and bits 8 and up the object number.
+ * <ul>
+ *   <li>{@link #INLINE}: the encoding has at most 62 bits, and is in the other bits of the long.
+ *   <li>{@link #IN_SLAB}: the encoding is in a slab object of the smallest size class that fits. Bits 2 to 7 give the
+ *       size class, and bits 8 and up the object's number.
+ * </ul>
+ *
+ * <p>Tags that do not compress into a smaller class are stored raw, in a last class of their own. So the cost never
+ * exceeds the raw tags plus the long.
  */
 public final class CompressedTagStore implements SavedTagStore {
+    /** The object sizes of the slab size classes, in bytes. */
     private static final int[] SIZES = {8, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536};
-    private static final int INLINE_BITS = 62;
-    private static final int CODE = 1;
-    private static final int OBJECT = 2;
+
+    private static final int KIND_BITS = 2;
+    private static final int KIND_MASK = (1 << KIND_BITS) - 1;
+    private static final int SIZE_CLASS_MASK = 0x3f;
+    private static final int OBJECT_SHIFT = 8;
+    private static final int INLINE_BITS = Long.SIZE - KIND_BITS;
+    private static final int INLINE = 1;
+    private static final int IN_SLAB = 2;
 
     private final int tagBytes;
     private final TagRuns runs;
+
+    /** A slab for each size class that is smaller than the raw tags. */
     private final Slab[] classes;
+
     private final Slab raw;
     private final SlotIndex index = new SlotIndex();
+
+    /** The number of encodings that are stored inline. */
     private int inlined;
 
     /** @param tagBytes the size of a page's packed tags */
@@ -42,23 +58,25 @@ public final class CompressedTagStore implements SavedTagStore {
     @Override
     public boolean put(long key, byte[] packed) {
         int bits = runs.measure(packed);
-        long value = bits <= INLINE_BITS ? inlined() : laid(packed, bits);
+        long value = bits <= INLINE_BITS ? storeInline() : storeInSlab(packed, bits);
         release(index.put(key, value));
         return true;
     }
 
-    private long inlined() {
+    /** Returns the index value that holds the encoding of the tags that were just measured. */
+    private long storeInline() {
         inlined++;
-        return runs.inline() << 2 | CODE;
+        return (runs.inline() << KIND_BITS) | INLINE;
     }
 
-    private long laid(byte[] packed, int bits) {
-        int size = (bits + 7) >> 3;
-        int at = 0;
-        while (at < classes.length && classes[at].objectBytes() < size) {
-            at++;
+    /** Stores the tags that were just measured, at {@code bits} bits, in a slab object. Returns the index value. */
+    private long storeInSlab(byte[] packed, int bits) {
+        int size = (bits + Byte.SIZE - 1) / Byte.SIZE;
+        int sizeClass = 0;
+        while (sizeClass < classes.length && classes[sizeClass].objectBytes() < size) {
+            sizeClass++;
         }
-        Slab slab = slab(at);
+        Slab slab = slab(sizeClass);
         int object = slab.allocate();
         byte[] chunk = slab.chunk(object);
         int begin = slab.at(object);
@@ -66,18 +84,28 @@ public final class CompressedTagStore implements SavedTagStore {
             System.arraycopy(packed, 0, chunk, begin, tagBytes);
         } else {
             runs.write(chunk, begin);
+            // The decoder takes the last set bit for the end, so the rest of the object must be zero.
             Arrays.fill(chunk, begin + size, begin + slab.objectBytes(), (byte) 0);
         }
-        return (long) object << 8 | (long) at << 2 | OBJECT;
+        return ((long) object << OBJECT_SHIFT) | ((long) sizeClass << KIND_BITS) | IN_SLAB;
     }
 
-    private Slab slab(int at) {
-        return at == classes.length ? raw : classes[at];
+    private Slab slab(int sizeClass) {
+        return sizeClass == classes.length ? raw : classes[sizeClass];
     }
 
+    private Slab slabOf(long value) {
+        return slab((int) (value >>> KIND_BITS) & SIZE_CLASS_MASK);
+    }
+
+    private static int objectOf(long value) {
+        return (int) (value >>> OBJECT_SHIFT);
+    }
+
+    /** Frees what an index value refers to. The value 0 refers to nothing. */
     private void release(long value) {
-        if ((value & 3) == OBJECT) {
-            slab((int) value >>> 2 & 0x3f).free((int) (value >>> 8));
+        if ((value & KIND_MASK) == IN_SLAB) {
+            slabOf(value).free(objectOf(value));
         } else if (value != 0) {
             inlined--;
         }
@@ -94,12 +122,12 @@ public final class CompressedTagStore implements SavedTagStore {
         if (value == 0) {
             return false;
         }
-        if ((value & 3) == CODE) {
-            runs.decode(value >>> 2, packedOut);
+        if ((value & KIND_MASK) == INLINE) {
+            runs.decode(value >>> KIND_BITS, packedOut);
             return true;
         }
-        Slab slab = slab((int) value >>> 2 & 0x3f);
-        int object = (int) (value >>> 8);
+        Slab slab = slabOf(value);
+        int object = objectOf(value);
         if (slab == raw) {
             System.arraycopy(slab.chunk(object), slab.at(object), packedOut, 0, tagBytes);
         } else {

@@ -7,26 +7,38 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slab allocator for fixed-size objects, with chunks of at most 8 KiB. The LIFO free list is linked through the first
- * four bytes of each free object. Only {@link #clear} releases chunks.
+ * A slab allocator for objects of one size. An object is a number, and its bytes are at {@link #at} in {@link #chunk},
+ * a byte array of at most 8 KiB unless one object is larger. The LIFO free list is linked through the first four bytes
+ * of each free object. Only {@link #clear} releases chunks.
  */
 final class Slab {
-    private static final int CHUNK = 8192;
+    private static final int CHUNK_BYTES = 8192;
     private static final int NONE = -1;
     private static final VarHandle INT = MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int objectBytes;
+
+    /** The distance between two objects in a chunk: at least the size of a link of the free list. */
     private final int stride;
+
+    /** log2 of the number of objects per chunk. */
     private final int shift;
+
     private byte[] @Nullable [] chunks = new byte[0][];
+
+    /** The number of chunks that are allocated. */
     private int held;
+
+    /** The first object of the free list, or {@link #NONE}. */
     private int free = NONE;
+
+    /** The lowest object that was never handed out. */
     private int fresh;
 
     Slab(int objectBytes) {
         this.objectBytes = objectBytes;
         this.stride = Math.max(objectBytes, Integer.BYTES);
-        this.shift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK / stride));
+        this.shift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / stride));
     }
 
     /** Allocates an object and returns its number. */
@@ -70,7 +82,7 @@ final class Slab {
 
     /** The object's byte offset in its chunk. */
     int at(int object) {
-        return (object & (1 << shift) - 1) * stride;
+        return (object & ((1 << shift) - 1)) * stride;
     }
 
     int objectBytes() {

@@ -4,23 +4,26 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A sparse map from swap entry to long, with default 0. As in an XArray, 64 adjacent keys share a node, so a value
- * costs from about 8 bytes in a full node to 540 alone.
+ * A sparse map from a swap entry (the <em>key</em>) to a long, with default 0. As in an XArray, 64 adjacent keys share
+ * a <em>node</em>, an array of their values. So a value costs from about 8 bytes in a full node to 540 alone.
  *
- * <p>The nodes of a swap device are in a table that grows by 12 bytes for 64 slots. A bitmap per node, updated with the
- * values, answers most misses without reading the node. {@code SlotIndexTest} compares this class with a plain map.
+ * <p>From its high bits to its low, a key gives the swap device, the node's number on that device, and the position in
+ * the node. Each device has a table of nodes, which grows by 12 bytes for 64 slots. Beside each node is a bitmap of the
+ * keys that are present, which answers most misses without reading the node. {@code SlotIndexTest} compares this class
+ * with a plain map.
  */
 final class SlotIndex {
-    private static final int SHIFT = 6;
-    private static final int MASK = (1 << SHIFT) - 1;
+    private static final int NODE_SHIFT = 6;
+    private static final int NODE_SIZE = 1 << NODE_SHIFT;
+    private static final int NODE_MASK = NODE_SIZE - 1;
 
     /** A key is a swap type and a swap offset. */
     private static final int DEVICE_SHIFT = 58;
 
-    private static final int DEVICES = 1 << Long.SIZE - DEVICE_SHIFT;
-    private static final long PLACES = (1L << DEVICE_SHIFT) - 1;
+    private static final int DEVICES = 1 << (Long.SIZE - DEVICE_SHIFT);
+    private static final long OFFSET_MASK = (1L << DEVICE_SHIFT) - 1;
 
-    private static final int FEW = 16;
+    private static final int INITIAL_NODES = 16;
 
     private @Nullable Table[] tables = new Table[DEVICES];
     private int size;
@@ -28,8 +31,8 @@ final class SlotIndex {
 
     /** The nodes of one swap device, with their presence bitmaps. */
     private static final class Table {
-        private long[] present = new long[FEW];
-        private long[] @Nullable [] nodes = new long[FEW][];
+        private long[] present = new long[INITIAL_NODES];
+        private long[] @Nullable [] nodes = new long[INITIAL_NODES][];
 
         void grow(int number) {
             int length = Integer.highestOneBit(number) << 1;
@@ -39,53 +42,67 @@ final class SlotIndex {
     }
 
     /** The number of a key's node within its swap device. */
-    private static int number(long key) {
-        return Math.toIntExact((key & PLACES) >>> SHIFT);
+    private static int nodeNumber(long key) {
+        return Math.toIntExact((key & OFFSET_MASK) >>> NODE_SHIFT);
+    }
+
+    private static int device(long key) {
+        return (int) (key >>> DEVICE_SHIFT);
+    }
+
+    /** The position of a key within its node. */
+    private static int position(long key) {
+        return (int) key & NODE_MASK;
+    }
+
+    /** The bit of a key in the bitmap of its node. */
+    private static long bit(long key) {
+        return 1L << position(key);
     }
 
     long get(long key) {
 
-        Table table = tables[(int) (key >>> DEVICE_SHIFT)];
-        int i = number(key);
-        if (table == null || i >= table.present.length || (table.present[i] >>> key & 1) == 0) {
+        Table table = tables[device(key)];
+        int number = nodeNumber(key);
+        if (table == null || number >= table.present.length || (table.present[number] & bit(key)) == 0) {
             return 0;
         }
-        long[] node = table.nodes[i];
-        return node == null ? 0 : node[(int) key & MASK];
+        long[] node = table.nodes[number];
+        return node == null ? 0 : node[position(key)];
     }
 
     /** The number of consecutive absent keys from {@code key}, within its node. */
     int absent(long key) {
-        int number = number(key);
-        Table table = tables[(int) (key >>> DEVICE_SHIFT)];
+        int number = nodeNumber(key);
+        Table table = tables[device(key)];
         if (table == null || number >= table.present.length) {
-            return MASK + 1 - ((int) key & MASK);
+            return NODE_SIZE - position(key);
         }
-        long present = table.present[number] >>> key;
-        return Math.min(MASK + 1 - ((int) key & MASK), Long.numberOfTrailingZeros(present));
+        long present = table.present[number] >>> position(key);
+        return Math.min(NODE_SIZE - position(key), Long.numberOfTrailingZeros(present));
     }
 
     /** Stores a non-zero value and returns the previous one. */
     long put(long key, long value) {
-        Table table = table((int) (key >>> DEVICE_SHIFT));
-        int i = number(key);
-        if (i >= table.present.length) {
-            table.grow(i);
+        Table table = tableOrCreate(device(key));
+        int number = nodeNumber(key);
+        if (number >= table.present.length) {
+            table.grow(number);
         }
-        long[] node = table.nodes[i];
+        long[] node = table.nodes[number];
         if (node == null) {
-            node = new long[MASK + 1];
-            table.nodes[i] = node;
+            node = new long[NODE_SIZE];
+            table.nodes[number] = node;
             nodes++;
         }
-        table.present[i] |= 1L << key;
-        long old = node[(int) key & MASK];
-        node[(int) key & MASK] = value;
+        table.present[number] |= bit(key);
+        long old = node[position(key)];
+        node[position(key)] = value;
         size += old == 0 ? 1 : 0;
         return old;
     }
 
-    private Table table(int device) {
+    private Table tableOrCreate(int device) {
         Table table = tables[device];
         if (table == null) {
             table = new Table();
@@ -101,15 +118,15 @@ final class SlotIndex {
             return 0;
         }
         size--;
-        Table table = table((int) (key >>> DEVICE_SHIFT));
-        int i = number(key);
-        long[] node = table.nodes[i];
-        table.present[i] &= ~(1L << key);
-        if (table.present[i] == 0) {
-            table.nodes[i] = null;
+        Table table = tableOrCreate(device(key));
+        int number = nodeNumber(key);
+        long[] node = table.nodes[number];
+        table.present[number] &= ~bit(key);
+        if (table.present[number] == 0) {
+            table.nodes[number] = null;
             nodes--;
         } else if (node != null) {
-            node[(int) key & MASK] = 0;
+            node[position(key)] = 0;
         }
         return old;
     }

@@ -7,17 +7,25 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
 
 /**
- * Saved tags, one record per page, with a memory limit. The oldest records spill to a file first. A staged (prefetched)
- * record stays in memory, and does not count towards the limit if it is also in the file.
+ * Saved tags with a limit on the memory that they use. A <em>record</em> is the tags of one page. When the limit is
+ * reached, the oldest records <em>spill</em> from an inner store to a file. Since restore cannot do I/O, a record must
+ * be <em>staged</em> (prefetched) first. A staged record stays in memory, and does not count towards the limit if it is
+ * also in the file.
  *
  * <p>A write error fails the save and loses nothing. A read error is equivalent to a swap read error, which is not
  * modelled: it throws {@link UncheckedIOException}.
  *
- * <p>The low two bits of an index value are 1 (in memory), 2 (in the file) or 3 (in the file and staged). The other
- * bits are the position in the save order for 1, otherwise in the file.
+ * <p>The index maps each key to a kind and a position. The kind, in the low two bits, is one of:
+ *
+ * <ul>
+ *   <li>{@link #MEMORY}: only in the inner store. The position is that in the queue of records to spill.
+ *   <li>{@link #FILE}: only in the file. The position is that in the file.
+ *   <li>{@link #STAGED}: in the file, at the position, and also in the inner store.
+ * </ul>
  */
 public final class SpillingTagStore implements SavedTagStore {
-    private static final int KIND = 3;
+    private static final int KIND_BITS = 2;
+    private static final int KIND_MASK = (1 << KIND_BITS) - 1;
     private static final int MEMORY = 1;
     private static final int FILE = 2;
     private static final int STAGED = 3;
@@ -25,11 +33,22 @@ public final class SpillingTagStore implements SavedTagStore {
     private final SavedTagStore inner;
     private final int limit;
     private final RecordFile file;
+
+    /** Scratch buffer for a record on its way between memory and the file. */
     private final byte[] moving;
+
     private final SlotIndex index = new SlotIndex();
+
+    /** The keys of kind {@link #MEMORY}, oldest first. */
     private final SaveOrder order = new SaveOrder();
+
+    /** The positions in the file that were freed and can be reused. */
     private final LongArrayList holes = new LongArrayList();
+
+    /** The keys that are prefetched, whether or not they are in the file. */
     private final LongHashSet staged = new LongHashSet();
+
+    /** The size of the file in records, holes included. */
     private long places;
 
     /**
@@ -47,6 +66,14 @@ public final class SpillingTagStore implements SavedTagStore {
         this.limit = limit;
         this.file = file;
         this.moving = new byte[tagBytes];
+    }
+
+    private static long indexValue(long position, int kind) {
+        return (position << KIND_BITS) | kind;
+    }
+
+    private static long position(long indexValue) {
+        return indexValue >>> KIND_BITS;
     }
 
     // ---- save
@@ -70,7 +97,7 @@ public final class SpillingTagStore implements SavedTagStore {
         if (!inner.put(key, packed)) {
             return false;
         }
-        freePosition(index.put(key, order.add(key, index) << 2 | MEMORY));
+        freePosition(index.put(key, indexValue(order.add(key, index), MEMORY)));
         return true;
     }
 
@@ -81,7 +108,7 @@ public final class SpillingTagStore implements SavedTagStore {
         }
         dropStaged(key);
         inner.remove(key);
-        freePosition(index.put(key, place << 2 | FILE));
+        freePosition(index.put(key, indexValue(place, FILE)));
         return true;
     }
 
@@ -93,10 +120,10 @@ public final class SpillingTagStore implements SavedTagStore {
             return false;
         }
         if (staged.contains(key)) {
-            freePosition(index.put(key, place << 2 | STAGED));
+            freePosition(index.put(key, indexValue(place, STAGED)));
         } else {
             inner.remove(key);
-            freePosition(index.put(key, place << 2 | FILE));
+            freePosition(index.put(key, indexValue(place, FILE)));
         }
         return true;
     }
@@ -120,10 +147,10 @@ public final class SpillingTagStore implements SavedTagStore {
 
     /** Frees the queue or file position in an index value. */
     private void freePosition(long value) {
-        if ((value & KIND) == MEMORY) {
-            order.remove(value >>> 2);
+        if ((value & KIND_MASK) == MEMORY) {
+            order.remove(position(value));
         } else if (value != 0) {
-            holes.add(value >>> 2);
+            holes.add(position(value));
         }
     }
 
@@ -138,10 +165,10 @@ public final class SpillingTagStore implements SavedTagStore {
     @Override
     public boolean read(long key, byte[] packedOut) {
         long value = index.get(key);
-        if ((value & KIND) != FILE) {
+        if ((value & KIND_MASK) != FILE) {
             return inner.get(key, packedOut);
         }
-        readFile(value >>> 2, packedOut);
+        readFile(position(value), packedOut);
         return true;
     }
 
@@ -157,10 +184,10 @@ public final class SpillingTagStore implements SavedTagStore {
     @Override
     public void stage(long key) {
         long value = index.get(key);
-        if ((value & KIND) == FILE) {
-            readFile(value >>> 2, moving);
+        if ((value & KIND_MASK) == FILE) {
+            readFile(position(value), moving);
             inner.put(key, moving);
-            index.put(key, value | STAGED);
+            index.put(key, indexValue(position(value), STAGED));
         }
         if (value != 0) {
             staged.add(key);
@@ -181,9 +208,9 @@ public final class SpillingTagStore implements SavedTagStore {
     private void dropStaged(long key) {
         staged.remove(key);
         long value = index.get(key);
-        if ((value & KIND) == STAGED) {
+        if ((value & KIND_MASK) == STAGED) {
             inner.remove(key);
-            index.put(key, value & ~(long) KIND | FILE);
+            index.put(key, indexValue(position(value), FILE));
         }
     }
 
@@ -228,10 +255,13 @@ public final class SpillingTagStore implements SavedTagStore {
     @Override
     public int allocated() {
         int inFile = (int) places - holes.size();
-        return inner.allocated() + inFile - staged.count(key -> (index.get(key) & KIND) == STAGED);
+        return inner.allocated() + inFile - staged.count(key -> (index.get(key) & KIND_MASK) == STAGED);
     }
 
-    /** A FIFO of the keys in memory. Removed keys leave gaps. */
+    /**
+     * A queue of the keys in memory, in a ring buffer whose size is a power of two. It holds the positions from
+     * {@code first} up to {@code next}, exclusive. A key that is removed from the middle leaves a gap.
+     */
     private static final class SaveOrder {
         private static final long GAP = -1;
         private long[] keys = new long[16];
@@ -240,9 +270,9 @@ public final class SpillingTagStore implements SavedTagStore {
         private int size;
 
         /** Appends a key and returns its position. */
-        long add(long key, SlotIndex places) {
+        long add(long key, SlotIndex index) {
             if (next - first == keys.length) {
-                makeRoom(places);
+                compact(index);
             }
             keys[at(next)] = key;
             size++;
@@ -250,21 +280,21 @@ public final class SpillingTagStore implements SavedTagStore {
         }
 
         private int at(long place) {
-            return (int) place & keys.length - 1;
+            return (int) place & (keys.length - 1);
         }
 
         /** Compacts the queue and updates the positions in the index. */
-        private void makeRoom(SlotIndex places) {
-            long[] roomier = new long[size * 2 > keys.length ? keys.length * 2 : keys.length];
+        private void compact(SlotIndex index) {
+            long[] compacted = new long[size * 2 > keys.length ? keys.length * 2 : keys.length];
             int kept = 0;
             for (long place = first; place < next; place++) {
                 long key = keys[at(place)];
                 if (key != GAP) {
-                    places.put(key, (long) kept << 2 | MEMORY);
-                    roomier[kept++] = key;
+                    index.put(key, indexValue(kept, MEMORY));
+                    compacted[kept++] = key;
                 }
             }
-            keys = roomier;
+            keys = compacted;
             first = 0;
             next = kept;
         }

@@ -7,44 +7,71 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * A run-length code for a page's tags. Bits are numbered from the low end of the first byte. A code is
+ * Compresses a page's tags with a run-length code. A <em>run</em> is a sequence of granules with the same tag. Heap
+ * allocators put tag 0 between their blocks, so the code makes runs of tag 0 cheap. To encode, call {@link #measure},
+ * and then {@link #write} or {@link #inline}. Not thread-safe. Allocates nothing after construction.
+ *
+ * <p>Bits are numbered from the low end of the first byte. An encoding consists of:
  *
  * <ol>
- *   <li>3 bits {@code z} and 3 bits {@code n}, for the lengths of runs of tag 0 and of other runs: those that make the
- *     code shortest;
- *   <li>for each run its tag: 4 bits for the first run and after a run of tag 0; else a bit 0 for tag 0, or a bit 1 and
- *     4 bits;
- *   <li>after the tag of each run but the last, its length, as an Exp-Golomb code of parameter {@code k}, which is
- *     {@code z} or {@code n}: with <i>v</i> = length - 1 + 2<sup>k</sup>, of <i>b</i> + 1 bits, there are <i>b - k</i>
- *     bits 0, a bit 1 and the low <i>b</i> bits of <i>v</i>. The last run is what is left of the page;
- *   <li>a bit 1, after which there are zeroes only: so the end of a code is found without its size.
+ *   <li>A header with two parameters of 3 bits each: one for the lengths of runs of tag 0, and one for those of other
+ *       runs. The encoder picks the values that give the shortest encoding.
+ *   <li>For each run, its tag. The first run, and a run after one of tag 0, have 4 bits. Any other has a bit 0 for tag
+ *       0, or else a bit 1 and 4 bits.
+ *   <li>After the tag of each run but the last, its length. The last run is what is left of the page.
+ *   <li>A bit 1, followed only by zeroes, so that the decoder can find the end without knowing the size.
  * </ol>
  *
- * <p>One run makes 11 bits. Allocators put tag 0 between blocks, which costs a bit here. Not thread-safe. Does not
- * allocate after construction.
+ * <p>So a page with one run takes 6 + 4 + 1 = 11 bits.
+ *
+ * <p>A length is an Exp-Golomb code with the header's parameter {@code k}. Let {@code value = length - 1 + 2^k}, and
+ * let {@code topBit} be the position of its highest set bit. The code is {@code topBit - k} bits 0, a bit 1, and the
+ * low {@code topBit} bits of the value. For example, length 5 with {@code k = 0} has the value 101 in binary, and is
+ * written as 0, 0, 1 and then 1, 0.
  */
 public class TagRuns {
-    private static final int HEADER = 6;
-    private static final int PARAMETERS = 8;
+    private static final int TAG_BITS = 4;
+    private static final int TAG_MASK = (1 << TAG_BITS) - 1;
+    private static final int TAGS_PER_LONG = Long.SIZE / TAG_BITS;
+    private static final int PARAMETER_BITS = 3;
+    private static final int PARAMETERS = 1 << PARAMETER_BITS;
+    private static final int HEADER_BITS = 2 * PARAMETER_BITS;
+    private static final int LANE_BITS = 16;
+    private static final int LANES_PER_LONG = Long.SIZE / LANE_BITS;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int granules;
+
+    /** The tag of each run that {@link #measure} has found. */
     private final byte[] tags;
+
+    /** The length of each run, in granules. */
     private final int[] lengths;
 
-    /** Encoded size in bits of each run length, in a 16-bit lane per parameter: 0 to 3, then 4 to 7. */
+    /**
+     * The encoded size in bits of each run length, under each parameter. Four sizes share a long, in <em>lanes</em> of
+     * 16 bits, so that one addition sums all four. {@code costs[0][length]} has parameters 0 to 3, and
+     * {@code costs[1][length]} has 4 to 7.
+     */
     private final long[][] costs;
 
+    /** The sums of {@link #costs} over the runs of tag 0. */
     private final long[] zeroSums = new long[2];
+
+    /** The sums of {@link #costs} over the other runs. */
     private final long[] otherSums = new long[2];
+
+    /** Scratch space for an encoding that fits in a long. */
     private final byte[] inline = new byte[Long.BYTES];
 
+    /** The number of runs. */
     private int runs;
+
     private int zeroParameter;
     private int otherParameter;
     private int bits;
 
-    // Bit writer state.
+    // The state of append(): the bits that do not fill a byte yet, their number, and the index of the next byte.
     private long gathered;
     private int count;
     private int writeAt;
@@ -57,14 +84,27 @@ public class TagRuns {
         this.costs = new long[2][granules + 1];
         for (int length = 1; length <= granules; length++) {
             for (int k = 0; k < PARAMETERS; k++) {
-                costs[k >> 2][length] |= (long) lengthBits(length, k) << ((k & 3) << 4);
+                costs[k / LANES_PER_LONG][length] |= (long) lengthBits(length, k) << laneShift(k);
             }
         }
     }
 
+    private static int laneShift(int k) {
+        return (k % LANES_PER_LONG) * LANE_BITS;
+    }
+
+    private static int highestSetBit(int value) {
+        return Integer.SIZE - 1 - Integer.numberOfLeadingZeros(value);
+    }
+
+    private static int lowBits(int value, int width) {
+        return value & ((1 << width) - 1);
+    }
+
+    /** The size of a length's code under parameter {@code k}. */
     private static int lengthBits(int length, int k) {
-        int b = 31 - Integer.numberOfLeadingZeros(length - 1 + (1 << k));
-        return 2 * b - k + 1;
+        int topBit = highestSetBit(length - 1 + (1 << k));
+        return 2 * topBit - k + 1;
     }
 
     // ---- encode
@@ -75,71 +115,82 @@ public class TagRuns {
         runs = kept(runs);
         Arrays.fill(zeroSums, 0);
         Arrays.fill(otherSums, 0);
-        int tagBits = 4;
+        int tagBits = TAG_BITS;
         for (int i = 0; i < runs - 1; i++) {
             long[] sums = tags[i] == 0 ? zeroSums : otherSums;
             sums[0] += costs[0][lengths[i]];
             sums[1] += costs[1][lengths[i]];
+            // The size of the next run's tag depends on this run's.
             if (tags[i] == 0) {
-                tagBits += 4;
+                tagBits += TAG_BITS;
             } else {
-                tagBits += tags[i + 1] == 0 ? 1 : 5;
+                tagBits += tags[i + 1] == 0 ? 1 : 1 + TAG_BITS;
             }
         }
         zeroParameter = cheapest(zeroSums);
         otherParameter = cheapest(otherSums);
-        bits = HEADER + tagBits + sum(zeroSums, zeroParameter) + sum(otherSums, otherParameter) + 1;
+        bits = HEADER_BITS + tagBits + lane(zeroSums, zeroParameter) + lane(otherSums, otherParameter) + 1;
         return bits;
     }
 
-    /** The number of runs to encode: all of them. */
+    /** The number of runs to encode: all of them, unless a seeded bug overrides this. */
     protected int kept(int found) {
         return found;
     }
 
+    /** The parameter with the smallest sum. */
     private static int cheapest(long[] sums) {
         int best = 0;
         for (int k = 1; k < PARAMETERS; k++) {
-            if (sum(sums, k) < sum(sums, best)) {
+            if (lane(sums, k) < lane(sums, best)) {
                 best = k;
             }
         }
         return best;
     }
 
-    private static int sum(long[] sums, int k) {
-        return (int) (sums[k >> 2] >>> ((k & 3) << 4)) & 0xffff;
+    /** The sum for parameter {@code k}. */
+    private static int lane(long[] sums, int k) {
+        return (int) (sums[k / LANES_PER_LONG] >>> laneShift(k)) & ((1 << LANE_BITS) - 1);
     }
 
-    /** Finds run boundaries, comparing 16 granules at a time. */
+    /**
+     * Fills {@link #tags}, {@link #lengths} and {@link #runs}. Compares 16 granules at a time, and the last few one by
+     * one.
+     */
     private void findRuns(byte[] packed) {
         runs = 0;
-        int previous = packed[0] & 0xf;
-        int begin = 0;
-        int base = 0;
+        int previous = packed[0] & TAG_MASK;
+        int runStart = 0;
+        int granule = 0;
         tags[0] = (byte) previous;
-        for (; base + 16 <= granules; base += 16) {
-            long word = (long) LONG.get(packed, base >> 1);
-            long changed = word ^ (word << 4 | previous);
+        for (; granule + TAGS_PER_LONG <= granules; granule += TAGS_PER_LONG) {
+            long word = (long) LONG.get(packed, granule >> 1);
+            // A nibble of this is not 0 where a tag differs from the one before it.
+            long changed = word ^ ((word << TAG_BITS) | previous);
             while (changed != 0) {
-                int in = Long.numberOfTrailingZeros(changed) & ~3;
-                begin = border(begin, base + (in >> 2), (int) (word >>> in) & 0xf);
-                changed &= ~(0xfL << in);
+                int bitOffset = Long.numberOfTrailingZeros(changed) & -TAG_BITS;
+                runStart = startNextRun(runStart, granule + bitOffset / TAG_BITS, (int) (word >>> bitOffset) & TAG_MASK);
+                changed &= ~((long) TAG_MASK << bitOffset);
             }
-            previous = (int) (word >>> 60);
+            previous = (int) (word >>> (Long.SIZE - TAG_BITS));
         }
-        for (; base < granules; base++) {
-            int tag = NibbleTags.get(packed, 0, base);
+        for (; granule < granules; granule++) {
+            int tag = NibbleTags.get(packed, 0, granule);
             if (tag != previous) {
-                begin = border(begin, base, tag);
+                runStart = startNextRun(runStart, granule, tag);
                 previous = tag;
             }
         }
-        lengths[runs++] = granules - begin;
+        lengths[runs++] = granules - runStart;
     }
 
-    private int border(int begin, int at, int tag) {
-        lengths[runs++] = at - begin;
+    /**
+     * Ends the run that began at {@code runStart}, and starts one with this tag at granule {@code at}. Returns
+     * {@code at}.
+     */
+    private int startNextRun(int runStart, int at, int tag) {
+        lengths[runs++] = at - runStart;
         tags[runs] = (byte) tag;
         return at;
     }
@@ -149,19 +200,20 @@ public class TagRuns {
         gathered = 0;
         count = 0;
         writeAt = at;
-        append(out, zeroParameter | otherParameter << 3, HEADER);
-        append(out, tags[0], 4);
+        append(out, zeroParameter | (otherParameter << PARAMETER_BITS), HEADER_BITS);
+        append(out, tags[0], TAG_BITS);
         for (int i = 1; i < runs; i++) {
             boolean zero = tags[i - 1] == 0;
             appendLength(out, lengths[i - 1], zero ? zeroParameter : otherParameter);
             if (zero) {
-                append(out, tags[i], 4);
+                append(out, tags[i], TAG_BITS);
             } else if (tags[i] == 0) {
                 append(out, 0, 1);
             } else {
-                append(out, 1 | tags[i] << 1, 5);
+                append(out, 1 | (tags[i] << 1), 1 + TAG_BITS);
             }
         }
+        // The end mark.
         append(out, 1, 1);
         for (; count > 0; count -= 8) {
             out[writeAt++] = (byte) gathered;
@@ -170,11 +222,14 @@ public class TagRuns {
     }
 
     private void appendLength(byte[] out, int length, int k) {
-        int v = length - 1 + (1 << k);
-        int b = 31 - Integer.numberOfLeadingZeros(v);
-        append(out, (1 | (v & (1 << b) - 1) << 1) << (b - k), 2 * b - k + 1);
+        int value = length - 1 + (1 << k);
+        int topBit = highestSetBit(value);
+        int zeroes = topBit - k;
+        int afterZeroes = 1 | (lowBits(value, topBit) << 1);
+        append(out, afterZeroes << zeroes, zeroes + 1 + topBit);
     }
 
+    /** Appends the low {@code width} bits of the value, and writes each byte that is complete. */
     private void append(byte[] out, int value, int width) {
         gathered |= (long) value << count;
         count += width;
@@ -202,68 +257,73 @@ public class TagRuns {
 
     /** Decodes tags from at most {@code size} bytes. */
     public void decode(byte[] code, int at, int size, byte[] packedOut) {
-        int end = mark(code, at, size);
+        int end = findEndMark(code, at, size);
         int position = at << 3;
-        long window = window(code, position);
-        int z = (int) window & 7;
-        int n = (int) (window >>> 3) & 7;
-        int tag = (int) (window >>> HEADER) & 0xf;
-        position += HEADER + 4;
+        long window = readBits(code, position);
+        int zeroK = lowBits((int) window, PARAMETER_BITS);
+        int otherK = lowBits((int) (window >>> PARAMETER_BITS), PARAMETER_BITS);
+        int tag = (int) (window >>> HEADER_BITS) & TAG_MASK;
+        position += HEADER_BITS + TAG_BITS;
         int granule = 0;
         while (position != end) {
-            window = window(code, position);
+            // Decode the length of the current run, and fill it.
+            window = readBits(code, position);
             int zeroes = Long.numberOfTrailingZeros(window);
-            int k = tag == 0 ? z : n;
-            int b = k + zeroes;
-            int v = 1 << b | (int) (window >>> (zeroes + 1)) & (1 << b) - 1;
-            int next = granule + v + 1 - (1 << k);
-            fill(packedOut, granule, next, tag);
+            int k = tag == 0 ? zeroK : otherK;
+            int topBit = k + zeroes;
+            int value = (1 << topBit) | lowBits((int) (window >>> (zeroes + 1)), topBit);
+            int next = granule + value + 1 - (1 << k);
+            fillRun(packedOut, granule, next, tag);
             granule = next;
-            int used = zeroes + 1 + b;
+            // Decode the tag of the next run.
+            int used = zeroes + 1 + topBit;
             int rest = (int) (window >>> used);
             if (tag == 0) {
-                tag = rest & 0xf;
-                used += 4;
+                tag = rest & TAG_MASK;
+                used += TAG_BITS;
             } else {
-                tag = (rest & 1) == 0 ? 0 : rest >>> 1 & 0xf;
-                used += (rest & 1) == 0 ? 1 : 5;
+                tag = (rest & 1) == 0 ? 0 : (rest >>> 1) & TAG_MASK;
+                used += (rest & 1) == 0 ? 1 : 1 + TAG_BITS;
             }
             position += used;
         }
-        fill(packedOut, granule, granules, tag);
+        fillRun(packedOut, granule, granules, tag);
     }
 
     /** The position of the last set bit, which marks the end. */
-    private static int mark(byte[] code, int at, int size) {
+    private static int findEndMark(byte[] code, int at, int size) {
         int last = at + size - 1;
         while (last > at && code[last] == 0) {
             last--;
         }
-        return (last << 3) + 31 - Integer.numberOfLeadingZeros(code[last] & 0xff);
+        return (last << 3) + highestSetBit(code[last] & 0xff);
     }
 
     /** Reads at least 57 bits from a bit position, or all that remain. */
-    private static long window(byte[] code, int position) {
+    private static long readBits(byte[] code, int position) {
         int at = position >> 3;
         if (at + Long.BYTES <= code.length) {
             return (long) LONG.get(code, at) >>> (position & 7);
         }
         long window = 0;
         for (int i = code.length - 1; i >= at; i--) {
-            window = window << 8 | code[i] & 0xff;
+            window = (window << Byte.SIZE) | (code[i] & 0xff);
         }
         return window >>> (position & 7);
     }
 
-    /** Fills a run. Call in ascending order: it overwrites the other nibble of the last byte. */
-    private static void fill(byte[] packed, int from, int to, int tag) {
+    /**
+     * Gives the granules from {@code from} up to {@code to}, exclusive, this tag. Runs must be filled in ascending
+     * order, because a run that ends in the middle of a byte clears the other half.
+     */
+    private static void fillRun(byte[] packed, int from, int to, int tag) {
         int granule = from;
         if ((granule & 1) != 0 && granule < to) {
-            packed[granule >> 1] = (byte) (packed[granule >> 1] & 0xf | tag << 4);
+            packed[granule >> 1] = (byte) ((packed[granule >> 1] & TAG_MASK) | (tag << TAG_BITS));
             granule++;
         }
         int end = to >> 1;
-        int pair = tag * 0x11;
+        int pair = (tag << TAG_BITS) | tag;
         for (int at = granule >> 1; at < end; at++) {
             packed[at] = (byte) pair;
         }
