@@ -36,7 +36,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * a range of partitions that one Spark task works on.
  */
 final class SparkCluster implements SearchCluster {
-    /** Matches the local engine, so that both report the same traces. */
+    /** The least number of partitions. The search on threads uses the same, so that both report the same traces. */
     private static final int PARTITIONS = 64;
 
     private static final int MAX_PARTITIONS = 1 << 12;
@@ -68,6 +68,7 @@ final class SparkCluster implements SearchCluster {
         this.directory = directory;
         int defaultShards =
                 local ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS) : PARTITIONS;
+        // The option is 0 unless the user has given --shards.
         this.shards = options.shards() > 0 ? options.shards() : defaultShards;
         this.initialShards = options.shards() > 0 ? shards : 1;
         this.partitions = Math.max(PARTITIONS, roundUpToPowerOfTwo(shards));
@@ -146,6 +147,9 @@ final class SparkCluster implements SearchCluster {
         return Callbacks.open(handler);
     }
 
+    /**
+     * Runs on an executor. The job and its result travel as bytes, so that {@link ApplicationObjectStream} reads them.
+     */
     private static byte[] runJob(byte[] job) {
         return serialise(((Job<?>) deserialise(job)).run());
     }
@@ -193,6 +197,7 @@ final class SparkCluster implements SearchCluster {
             if (cause instanceof ClusterException known) {
                 return known;
             }
+            // A wrapper around a ClusterException is skipped: the next round returns its cause.
             if (cause instanceof RuntimeException own && !(own.getCause() instanceof ClusterException) && isOurs(own)) {
                 throw own;
             }

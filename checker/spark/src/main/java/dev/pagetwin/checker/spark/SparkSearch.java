@@ -34,7 +34,7 @@ final class SparkSearch {
     /** Minimum ratio of the checkpoint interval to the duration of the last checkpoint. */
     private static final int CHECKPOINT_INTERVAL_FACTOR = 5;
 
-    /** The states of a level that make another slice worth its tasks. */
+    /** The search splits its slices only as far as each still has this many frontier states. */
     private static final int STATES_PER_SLICE = 500;
 
     private final JavaSparkContext spark;
@@ -78,6 +78,7 @@ final class SparkSearch {
         JavaPairRDD<Long, long[]> messages =
                 spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), 1);
         Workers.release(order, work);
+        // The slices of the previous level, which stay cached until the next level is built.
         List<JavaRDD<Slice>> cached = List.of();
         try {
             do {
@@ -124,12 +125,11 @@ final class SparkSearch {
                 .persist(StorageLevel.MEMORY_AND_DISK());
         JavaRDD<byte[][]> links = next.map(Slice::links).persist(StorageLevel.MEMORY_AND_DISK());
         long startNanos = System.nanoTime();
-        long intervalNanos =
-                Math.max(safety.checkpointInterval().toNanos(), CHECKPOINT_INTERVAL_FACTOR * checkpointDurationNanos);
-        boolean checkpointsSlices = safety.reliable() && startNanos - lastCheckpointNanos >= intervalNanos;
+        boolean checkpointsSlices = safety.reliable() && isCheckpointDue(startNanos);
         if (safety.reliable()) {
             links.checkpoint();
         } else {
+            // Without a checkpoint directory, only cut the lineage, which would otherwise grow with each level.
             next.rdd().localCheckpoint();
         }
         if (checkpointsSlices) {
@@ -146,12 +146,18 @@ final class SparkSearch {
         return next;
     }
 
+    private boolean isCheckpointDue(long nowNanos) {
+        long intervalNanos =
+                Math.max(safety.checkpointInterval().toNanos(), CHECKPOINT_INTERVAL_FACTOR * checkpointDurationNanos);
+        return nowNanos - lastCheckpointNanos >= intervalNanos;
+    }
+    
     /** Fetches the parent link of the state at a position of a level. */
     private Origins.Origin origin(int level, long position) {
         int slices = linksByLevel.get(level).getNumPartitions();
         int partitions = order.partitions();
         int[] owningSlice = {Slice.holding(position, slices, partitions)};
-        // Look the link up on the executor, so that only one is sent to the driver.
+        // Look the link up on the executor, so that only this one travels to the driver: as its parent and its ordinal.
         long[] found = linksByLevel.get(level)
                 .map(slice -> {
                     Origins.Origin origin = Slice.origin(slice, position, slices, partitions);

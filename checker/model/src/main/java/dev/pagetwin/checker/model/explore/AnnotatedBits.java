@@ -10,18 +10,20 @@ import java.util.Arrays;
  * bit offset at which each section starts, and the offset, kind and value of each id.
  */
 final class AnnotatedBits extends Bits {
+    private static final int INITIAL_CAPACITY = 16;
+    
     // The recorded ids in parallel arrays, in the order in which they were written.
-    private int[] idOffsets = new int[16];
-    private int[] idKinds = new int[16];
-    private int[] ids = new int[16];
+    private int[] idOffsets = new int[INITIAL_CAPACITY];
+    private int[] idKinds = new int[INITIAL_CAPACITY];
+    private int[] ids = new int[INITIAL_CAPACITY];
     private int idCount;
     private int idBits;
 
     /** The bit offset at which each section starts. */
-    private int[] sectionOffsets = new int[16];
+    private int[] sectionOffsets = new int[INITIAL_CAPACITY];
 
     /** For each section, the index of its first recorded id. */
-    private int[] sectionFirstIds = new int[16];
+    private int[] sectionFirstIds = new int[INITIAL_CAPACITY];
 
     private int sectionCount;
 
@@ -60,6 +62,7 @@ final class AnnotatedBits extends Bits {
         return section == sectionCount ? idCount : sectionFirstIds[section];
     }
 
+    /** The kind of the recorded id with this index. */
     int kind(int index) {
         return idKinds[index];
     }
@@ -74,11 +77,13 @@ final class AnnotatedBits extends Bits {
         for (int i = first(section); i < first(section + 1); i++) {
             int newId = newIds[idKinds[i]][ids[i]];
             if (newId != ids[i]) {
+                // Copy the bits up to this id, then write the new id in its place.
                 out.put(this, from, idOffsets[i]);
                 out.put(newId, idBits);
                 from = idOffsets[i] + idBits;
             }
         }
-        out.put(this, from, section + 1 == sectionCount ? length() : sectionOffsets[section + 1]);
+        int end = section + 1 == sectionCount ? length() : sectionOffsets[section + 1];
+        out.put(this, from, end);
     }
 }

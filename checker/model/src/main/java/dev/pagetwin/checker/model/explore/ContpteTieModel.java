@@ -42,13 +42,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
  * write of a PTE in the blocks that the operation writes. If the preset has aging, a load races in the same way.
  *
- * <p>The tie shows that the writes are safe, and not that they do what was asked: a fold that gives a PTE
- * another page or other permissions passes, if the block ends up uniform. The tie does not see:
+ * <p>The tie shows that the writes are safe, and not that they do what was asked: a fold (setting {@code PTE_CONT} on a
+ * block) that gives a PTE another page or other permissions passes, if the block ends up uniform. The tie does not see:
  *
  * <ul>
  *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
  *   <li>what a read of a PTE returns, with or without the lock;
- *   <li>a dirty bit once its PTE is cleared for good, which core mm must pass to the folio;
+ *   <li>a dirty bit once its PTE is cleared for good, which the kernel's generic code must pass to the folio;
  *   <li>the flush after a change in place, since the core's TLB has no permissions;
  *   <li>the states in the middle of a loop over a folded block, which is one step of the core;
  *   <li>a TLB. The implementation has none, so the core's step {@code walk} is never taken.
@@ -70,7 +70,10 @@ public final class ContpteTieModel extends TieModel {
         this.design = design;
     }
 
-    /** Whether the preset has contpte blocks, and a CPU that needs the flush of a fold. One with BBML3 does not. */
+    /**
+     * Whether the core applies to a preset: it has contpte blocks, and a CPU that needs a TLB flush when a block is
+     * folded. A CPU with break-before-make level 3 does not.
+     */
     public static boolean covers(Preset preset) {
         Bounds bounds = preset.bounds();
         return bounds.cont() > 1 && bounds.profile().cpu().bbmLevel() < Cpu.BBM_WITHOUT_ABORTS;
@@ -151,6 +154,7 @@ public final class ContpteTieModel extends TieModel {
             return violationOf(view.states().coreWith(view.ptes()));
         }
 
+        /** A tie does not check progress. */
         @Override
         @Nullable
         Stall stall() {
@@ -189,7 +193,7 @@ public final class ContpteTieModel extends TieModel {
         /** Whether the racing access sets a bit in the PTE. A store does; a load does only in a preset with aging. */
         private boolean setsBit(PteRace race) {
             return race.access() == RacingAccess.STORE
-                    || race.access() == RacingAccess.LOAD && question.preset().isOn("age");
+                    || (race.access() == RacingAccess.LOAD && question.preset().isOn("age"));
         }
 
         /**

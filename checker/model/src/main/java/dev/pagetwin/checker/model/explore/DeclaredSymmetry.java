@@ -49,6 +49,9 @@ final class DeclaredSymmetry {
     private static final int RUNS = 8;
     private static final int STEPS = 40;
 
+    /** How a message names each of the {@link IdKinds}. */
+    private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
+    
     private final Question question;
     private final Bounds bounds;
     private final Design design;
@@ -65,7 +68,7 @@ final class DeclaredSymmetry {
     /**
      * The {@link IdKinds} whose numbers the design stores.
      *
-     * @throws BadInput if a renamed run ends otherwise
+     * @throws BadInput if a step of a renumbered run gives another result
      */
     static BitSet storedIds(Question question, Design design, ActionTable actionTable) {
         DeclaredSymmetry test = new DeclaredSymmetry(question, design, actionTable);
@@ -118,8 +121,7 @@ final class DeclaredSymmetry {
      */
     private @Nullable Op drawStep(List<List<Op>> kinds, Machine m, List<Op> earlier) {
         Collections.shuffle(kinds, random);
-        kinds.sort(Comparator.comparingLong(kind ->
-                earlier.stream().filter(kind.get(0).getClass()::isInstance).count()));
+        kinds.sort(Comparator.comparingLong(kind -> countOfSameKind(kind.get(0), earlier)));
         for (List<Op> kind : kinds) {
             Collections.shuffle(kind, random);
             for (Op op : kind) {
@@ -131,6 +133,10 @@ final class DeclaredSymmetry {
         return null;
     }
 
+    private static long countOfSameKind(Op op, List<Op> ops) {
+        return ops.stream().filter(op.getClass()::isInstance).count();
+    }
+    
     /** Boots the design, takes the prefix without recording it, and records the other operations. */
     private Trace trace(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
@@ -149,7 +155,7 @@ final class DeclaredSymmetry {
     /**
      * Repeats a run with the ids of one kind renumbered. Returns whether the design's saved state then differs.
      *
-     * @throws BadInput if the renamed run ends otherwise
+     * @throws BadInput if a step of the renumbered run gives another result
      */
     private boolean storesIds(int kind, List<Op> ops, Trace original) {
         int[] newIds = randomRenaming(kind);
@@ -162,15 +168,14 @@ final class DeclaredSymmetry {
         Trace renamed =
                 trace(prefix, ops.stream().map(op -> renamed(op, kind, newIds)).toList());
         boolean stores = false;
-        for (int step = 0;
-                step < Math.min(original.answers().size(), renamed.answers().size());
-                step++) {
+        int commonSteps = Math.min(original.answers().size(), renamed.answers().size());
+        for (int step = 0; step < commonSteps; step++) {
             String answer = original.answers().get(step);
             String renamedAnswer = renamed.answers().get(step);
             if (!answer.equals(renamedAnswer)) {
                 throw new BadInput("design " + design.name() + ": found " + renamedAnswer + " from "
                         + OpText.of(renamed(ops.get(step), kind, newIds))
-                        + " once the " + List.of("processes", "frames", "slots").get(kind) + " are renamed, expected "
+                        + " once the " + KIND_NAMES.get(kind) + " are renamed, expected "
                         + answer
                         + " as @Symmetric declares; remove that, or use --symmetry off");
             }
@@ -188,7 +193,13 @@ final class DeclaredSymmetry {
             // The first permutation is the identity, which tests nothing.
             return orders.get(orders.size() == 1 ? 0 : 1 + random.nextInt(orders.size() - 1));
         }
-        int count = List.of(bounds.mms(), bounds.pages(), bounds.slots()).get(kind);
+        int count =
+                switch (kind) {
+                    case IdKinds.MM -> bounds.mms();
+                    case IdKinds.PAGE -> bounds.pages();
+                    default -> bounds.slots();
+                };
+        // Rotate the ids by a random distance.
         int shift = count == 1 ? 0 : 1 + random.nextInt(count - 1);
         return IntStream.range(0, count).map(id -> (id + shift) % count).toArray();
     }

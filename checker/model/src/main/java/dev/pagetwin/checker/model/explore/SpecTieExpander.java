@@ -36,6 +36,7 @@ abstract class SpecTieExpander<S extends Record> extends MachineExpander {
         return TieModel.violationOf(coreOf(machine));
     }
 
+    /** A tie does not check progress. */
     @Override
     final @Nullable Stall stall() {
         return null;

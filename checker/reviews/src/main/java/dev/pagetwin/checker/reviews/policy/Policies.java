@@ -22,7 +22,7 @@ final class Policies {
             () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice choose(boolean tagged) {
-                    return tagged ? first(frame -> true, ordinary()) : super.choose(false);
+                    return tagged ? firstFree(frame -> true, ordinary()) : super.choose(/* tagged= */ false);
                 }
 
                 @Override
@@ -48,9 +48,10 @@ final class Policies {
     private Policies() {}
 
     /**
-     * Separate {@code free_area}s for whole tag blocks with their data pages, for partly used tagged blocks, and for
-     * partly used untagged blocks. An allocation tries its own kind, then splits a whole block, then falls back to the
-     * other kind. Tagged allocations prefer frames that need no migration.
+     * Imitates three separate {@code free_area}s: for entirely free tag blocks with their data pages, for partly used
+     * blocks with tagged pages, and for partly used blocks with untagged pages. An allocation tries its own kind, then
+     * starts on a free block, then falls back to the other kind. The three are not stored, but found by filtering the
+     * lists.
      */
     private static final class FreeLists extends Policy {
         FreeLists() {
@@ -69,32 +70,32 @@ final class Policies {
 
         /**
          * Prefers a frame whose block already holds tags, then one whose block is entirely free, then one whose block
-         * needs no migration, and then any frame that passes the test.
+         * needs no migration, and then any frame that passes the filter.
          */
-        private Choice chooseTagged(Test test) {
-            Choice choice = first(frame -> test.fits(frame) && holdsTags(block(frame)), ordinary(), cma());
+        private Choice chooseTagged(FrameFilter filter) {
+            Choice choice = firstFree(frame -> filter.fits(frame) && holdsTags(blockOf(frame)), ordinary(), cma());
             if (choice.refused()) {
-                choice = first(frame -> test.fits(frame) && isEntirelyFree(block(frame)), ordinary(), cma());
+                choice = firstFree(frame -> filter.fits(frame) && isEntirelyFree(blockOf(frame)), ordinary(), cma());
             }
             if (choice.refused()) {
-                choice = first(frame -> test.fits(frame) && ready(frame), ordinary(), cma());
+                choice = firstFree(frame -> filter.fits(frame) && isReady(frame), ordinary(), cma());
             }
-            return choice.refused() ? first(test, ordinary(), cma()) : choice;
+            return choice.refused() ? firstFree(filter, ordinary(), cma()) : choice;
         }
 
         /** Prefers a frame whose block is already in use for untagged pages only. */
         private Choice chooseUntagged() {
             FreeList[] lists = {storage(), ordinary(), cma()};
-            Choice own = first(frame -> !holdsTags(block(frame)) && !isEntirelyFree(block(frame)), lists);
+            Choice partlyUsed = firstFree(frame -> !holdsTags(blockOf(frame)) && !isEntirelyFree(blockOf(frame)), lists);
             // Otherwise take any frame. Tag storage comes first, and what is left of it belongs to entirely free
             // blocks.
-            return own.refused() ? first(frame -> true, lists) : own;
+            return partlyUsed.refused() ? firstFree(frame -> true, lists) : partlyUsed;
         }
 
         /** Whether the block's own frames and all data frames that it covers are free. */
         private boolean isEntirelyFree(@PfnNo int block) {
             for (int i = 0; i < frames(); i++) {
-                if (block(Ids.pfn(i)) == block && !free(Ids.pfn(i))) {
+                if (blockOf(Ids.pfn(i)) == block && !free(Ids.pfn(i))) {
                     return false;
                 }
             }
@@ -103,7 +104,7 @@ final class Policies {
 
         @Override
         public Choice target(boolean tagged) {
-            Choice ready = tagged ? chooseTagged(this::ready) : Choice.REFUSED;
+            Choice ready = tagged ? chooseTagged(this::isReady) : Choice.REFUSED;
             return ready.refused() ? super.target(tagged) : ready;
         }
     }
@@ -121,8 +122,8 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice data = first(frame -> true, balanced());
-            return data.refused() && !tagged ? first(frame -> true, storage()) : data;
+            Choice data = firstFree(frame -> true, ordinaryAndCma());
+            return data.refused() && !tagged ? firstFree(frame -> true, storage()) : data;
         }
     }
 
@@ -134,7 +135,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice zone = tagged ? Choice.REFUSED : first(frame -> true, storage());
+            Choice zone = tagged ? Choice.REFUSED : firstFree(frame -> true, storage());
             return zone.refused() ? super.choose(tagged) : zone;
         }
     }
@@ -152,7 +153,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return super.choose(false);
+            return super.choose(/* tagged= */ false);
         }
     }
 
@@ -169,7 +170,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return first(frame -> !tagged || !isStorage(frame), balanced());
+            return firstFree(frame -> !tagged || !isStorage(frame), ordinaryAndCma());
         }
     }
 
@@ -181,18 +182,18 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return tagged ? rotateToTaggableFrame() : super.choose(false);
+            return tagged ? rotateToTaggableFrame() : super.choose(/* tagged= */ false);
         }
 
         /** Moves frames from the head of each list to its tail, until the head is a frame that can be tagged. */
         private Choice rotateToTaggableFrame() {
             int framesScanned = 0;
-            for (FreeList list : balanced()) {
+            for (FreeList list : ordinaryAndCma()) {
                 for (int left = list.size(); left > 0; left--) {
                     @PfnNo int frame = Ids.pfn(list.at(0));
-                    boolean isAvailable = available(frame);
-                    framesScanned += isAvailable ? 1 : 0;
-                    if (isAvailable && !isStorage(frame)) {
+                    boolean canAllocate = isAvailable(frame);
+                    framesScanned += canAllocate ? 1 : 0;
+                    if (canAllocate && !isStorage(frame)) {
                         return new Choice(frame, framesScanned);
                     }
                     list.remove(frame);

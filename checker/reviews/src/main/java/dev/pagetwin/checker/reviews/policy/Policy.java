@@ -122,9 +122,7 @@ abstract class Policy {
 
     // ---- the lists
 
-    /**
-     * Returns the kernel. The first call fills the free lists, which cannot be done while the kernel is still booting.
-     */
+    /** Returns the kernel. The first call also fills the free lists with the frames that are free by then. */
     private Core attachedKernel() {
         Core k = kernel;
         if (k == null) {
@@ -174,13 +172,15 @@ abstract class Policy {
 
     /** The first frame of ordinary CMA. The data frames come first in the machine, and the tag storage follows them. */
     private static int cmaStart(Core k) {
-        int data = k.geometry.regions().stream()
+        int dataFrames = k.geometry.regions().stream()
                 .mapToInt(region -> region.memPages())
                 .sum();
-        return data - data / 4;
+        int cmaFrames = dataFrames / 4;
+        return dataFrames - cmaFrames;
     }
 
-    /** The free list of ordinary memory. */
+    // These three accessors call attachedKernel() so that the lists are filled.
+    
     protected final FreeList ordinary() {
         attachedKernel();
         return ordinary;
@@ -197,23 +197,23 @@ abstract class Policy {
     }
 
     /** Whether a listed frame can be allocated: it neither holds tags nor is being claimed for them. */
-    protected final boolean available(@PfnNo int frame) {
+    protected final boolean isAvailable(@PfnNo int frame) {
         return !attachedKernel().pages.unavailableForData(frame);
     }
 
     // ---- choosing
 
     /** A filter on candidate frames. */
-    protected interface Test {
+    protected interface FrameFilter {
         boolean fits(@PfnNo int frame);
     }
 
     /** The first matching frame, trying the lists in order. Counts as one frame scanned. */
-    protected final Choice first(Test test, FreeList... lists) {
+    protected final Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {
             for (int i = 0; i < list.size(); i++) {
                 @PfnNo int frame = Ids.pfn(list.at(i));
-                if (available(frame) && test.fits(frame)) {
+                if (isAvailable(frame) && filter.fits(frame)) {
                     return new Choice(frame, 1);
                 }
             }
@@ -222,7 +222,7 @@ abstract class Policy {
     }
 
     /** Ordinary memory and CMA, in the order in which they are tried. */
-    protected final FreeList[] balanced() {
+    protected final FreeList[] ordinaryAndCma() {
         boolean cmaFirst = countAvailable(cma()) > countAvailable(ordinary());
         return cmaFirst ? new FreeList[] {cma(), ordinary()} : new FreeList[] {ordinary(), cma()};
     }
@@ -230,7 +230,7 @@ abstract class Policy {
     private int countAvailable(FreeList list) {
         int count = 0;
         for (int i = 0; i < list.size(); i++) {
-            count += available(Ids.pfn(list.at(i))) ? 1 : 0;
+            count += isAvailable(Ids.pfn(list.at(i))) ? 1 : 0;
         }
         return count;
     }
@@ -243,30 +243,33 @@ abstract class Policy {
      */
     public Choice target(boolean tagged) {
         if (tagged) {
-            Choice ready = first(this::ready, taggable());
+            Choice ready = firstFree(this::isReady, taggable());
             return ready.refused() ? choose(true) : ready;
         }
-        Choice outsideStorage = first(frame -> !isStorage(frame), balanced());
-        return outsideStorage.refused() ? first(frame -> true, storage(), cma()) : outsideStorage;
+        Choice outsideStorage = firstFree(frame -> !isStorage(frame), ordinaryAndCma());
+        return outsideStorage.refused() ? firstFree(frame -> true, storage(), cma()) : outsideStorage;
     }
 
     /** The free lists for tagged allocations. */
     protected FreeList[] taggable() {
-        return balanced();
+        return ordinaryAndCma();
     }
 
     /** Whether a page in this frame can be tagged without migration: its block holds tags already, or holds no data. */
-    protected final boolean ready(@PfnNo int frame) {
+    protected final boolean isReady(@PfnNo int frame) {
         if (isStorage(frame)) {
             return false;
         }
-        @PfnNo int block = attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
+        @PfnNo int block = blockOf(frame);
         return holdsTags(block) || attachedKernel().storage.empty(block);
     }
 
     /** The tag block that covers a data frame, or that contains a tag storage frame. */
-    protected final @PfnNo int block(@PfnNo int frame) {
-        return isStorage(frame) ? attachedKernel().storage.blockAround(frame) : attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
+    protected final @PfnNo int blockOf(@PfnNo int frame) {
+        if (isStorage(frame)) {
+            return attachedKernel().storage.blockAround(frame);
+        }
+        return attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
     }
 
     /** Whether the block is in use for tags. */

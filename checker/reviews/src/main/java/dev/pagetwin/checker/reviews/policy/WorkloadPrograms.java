@@ -79,7 +79,10 @@ final class WorkloadPrograms {
     private long refusedTagged;
     private long askedData;
     private long refusedData;
+
+    /** The pages that were already mapped when their VMA became PROT_MTE. */
     private long becameTagged;
+
     private int framesScanned;
     private long waits;
     private long signals;
@@ -180,6 +183,7 @@ final class WorkloadPrograms {
         return workload.wanted(program, size);
     }
 
+    /** The process of a program. Process 0 is the {@link #PARENT}. */
     private static MmId mm(int program) {
         return MmId.of(program + 1);
     }
@@ -235,6 +239,7 @@ final class WorkloadPrograms {
                 .count();
         twin.must(new Mprotect(mm, Va.of(0), tagged, Prot.RW, /* mte= */ true));
         while (machine().mm(mm).call() instanceof Protecting) {
+            // If the next PTE cannot be changed yet, the tags of its page must be cleared first.
             if (!(twin.step(new Mprotect.ChangePte(mm)) instanceof Result.Ok)) {
                 twin.must(new Mprotect.ClearTags(mm));
             }
@@ -336,13 +341,16 @@ final class WorkloadPrograms {
         if (!longTerm) {
             twin.must(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, releaseTick));
-        } else if (isRefusedAsTagStorage(twin.step(new Pin(mm, va, /* write= */ true))) && faults.leave(entry.page())) {
-            Pte.@Nullable Present again = machine().mm(mm).present(va);
-            if (again != null && again.prot() == Prot.RW) {
-                twin.step(new Pin(mm, va, /* write= */ true));
-            }
+        return;
         }
-    }
+        Result result = twin.step(new Pin(mm, va, /* write= */ true));
+        if (isRefusedAsTagStorage(result) && faults.leave(entry.page())) {
+        Pte.@Nullable Present migrated = machine().mm(mm).present(va);
+        if (migrated != null && migrated.prot() == Prot.RW) {
+        twin.step(new Pin(mm, va, /* write= */ true));
+        }
+        }
+        }
 
     private static boolean isRefusedAsTagStorage(Result result) {
         return result.equals(new Result.Rejected(Rejection.TAG_STORAGE));

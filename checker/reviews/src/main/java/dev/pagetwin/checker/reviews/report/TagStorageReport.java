@@ -34,15 +34,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
     /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
     public Verdict verdict() {
-        boolean allExact = grid.stream().flatMap(row -> row.reserved().stream()).allMatch(Reserved::right)
-                && questions.stream()
-                        .allMatch(question -> BlockReservation.FORMULAS.stream()
-                                .allMatch(formula -> question.reserved(formula).right()));
-        boolean foundBug = !allExact || race.stream().anyMatch(row -> row.answer().counterexample() != null);
+        boolean foundBug = !isEveryReservationExact() || race.stream().anyMatch(row -> row.answer().counterexample() != null);
         boolean complete = race.stream().allMatch(row -> row.answer().complete());
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, complete));
     }
 
+    private boolean isEveryReservationExact() {
+        List<Reserved> reservations = new ArrayList<>();
+        grid.forEach(row -> reservations.addAll(row.reserved()));
+        for (Question question : questions) {
+            BlockReservation.FORMULAS.forEach(formula -> reservations.add(question.reserved(formula)));
+        }
+        return reservations.stream().allMatch(Reserved::right);
+    }
+    
     /** Formats the review questions (in pages), then the parameter sweep (in blocks). Neither needs a search. */
     public List<String> reservationLines(Colours colours) {
         List<String> lines = new ArrayList<>();
@@ -69,16 +74,22 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     private Table raceTable() {
         Table table = new Table("the copy", "result", "");
         for (CopyRace row : race) {
+            table.row(row.handling(), ReviewReport.word(row.answer()), evidenceOf(row));
+            }
+            return table;
+            }
+            
+            /**
+             * The size of the search that passed, or the length of the counterexample and the invariants that it
+             * breaks.
+             */
+            private static String evidenceOf(CopyRace row) {
             Counterexample cex = row.answer().counterexample();
-            String detail = cex == null
-                    ? Phrases.count(row.answer().explored(), "state") + " of "
-                            + row.answer().preset().name()
-                    : Phrases.count(cex.steps().size(), "step") + " break "
-                            + String.join(", ", cex.divergence().broken());
-            table.row(row.handling(), ReviewReport.word(row.answer()), detail);
-        }
-        return table;
-    }
+            if (cex == null) {
+            return Phrases.count(row.answer().explored(), "state") + " of " + row.answer().preset().name();
+            }
+            return Phrases.count(cex.steps().size(), "step") + " break " + String.join(", ", cex.divergence().broken());
+            }
 
     private Table questionTable() {
         Table table = tableWithFormulas("question");
@@ -111,7 +122,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                     first == last ? String.valueOf(first) : first + "-" + last,
                     row.everywhere() ? "any" : commaSeparated(row.tagPages()),
                     row.needed()));
-            row.reserved().forEach(reserved -> cells.add(reservationText(reserved, 1, "")));
+            row.reserved().forEach(reserved -> cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ "")));
             table.row(cells.toArray());
         }
         return table;
@@ -164,10 +175,10 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             long tooMany = grid.stream()
                     .filter(row -> row.reserved().get(formulaIndex).surplus() > 0)
                     .count();
-            String wrong = tooFew + tooMany == 0
+            String summary = tooFew + tooMany == 0
                     ? "reserves what is needed in all " + grid.size() + " rows"
                     : "reserves too many in " + tooMany + ", too few in " + tooFew + " of " + grid.size() + " rows";
-            parts.add(BlockReservation.FORMULAS.get(formulaIndex).name() + " " + wrong);
+            parts.add(BlockReservation.FORMULAS.get(formulaIndex).name() + " " + summary);
         }
         return String.join("; ", parts);
     }
@@ -235,12 +246,16 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             for (int i = 0; i < row.reserved().size(); i++) {
                 formulas.put(
                         BlockReservation.FORMULAS.get(i).name(),
-                        ReservedJson.of(row.reserved().get(i), 1, null));
+                        ReservedJson.of(row.reserved().get(i), /* scale= */ 1, /* beyond= */ null));
             }
             return new RowJson(row.start(), row.block(), row.order(), row.tagPages(), row.needed(), formulas);
         }
     }
 
+    /**
+     * One formula's reservation, in pages for a question and in blocks for the grid. {@code beyond} is the number of
+     * pages past the region's end, for a question only.
+     */
     private record ReservedJson(
             int reserved,
             int missing,

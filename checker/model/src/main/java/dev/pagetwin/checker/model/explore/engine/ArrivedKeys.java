@@ -3,18 +3,20 @@ package dev.pagetwin.checker.model.explore.engine;
 import java.util.BitSet;
 
 /**
- * The keys of the states that have arrived in one partition during one search level. {@link SliceWork} uses this set to
- * drop the states that arrive twice, and those that an earlier level has visited.
+ * The keys of the states that have arrived in one partition during one search level. {@link PartitionInbox} uses this
+ * set to drop the states that arrive twice, and those that an earlier level has visited.
  *
  * <p>The set is an open-addressing hash table with linear probing. A key is one or two longs, and is passed as an array
  * and an offset. Each key gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
  *
- * <p>The keys of earlier levels are not kept in a table, but in <em>runs</em>: plain arrays of keys, sorted by hash. A
- * key's slot here is its hash scaled to the capacity, so this table is almost sorted by hash too. Looking up a whole
- * run, or turning the table into a run, is therefore one sequential pass over memory.
+ * <p>The keys of earlier levels are not kept in a table, but in {@link SortedRuns}: plain arrays of keys, sorted by
+ * hash. A key's slot here is its hash scaled to the capacity, so this table is almost sorted by hash too. Looking up a
+ * whole run, or turning the table into a run, is therefore one sequential pass over memory.
  */
 final class ArrivedKeys {
     private static final int MIN_CAPACITY = 64;
+
+    /** The most keys for which the table is sized in advance. */
     private static final int MAX_EXPECTED = 1 << 24;
 
     /** The length of the largest array that the JVM allocates. */
@@ -33,7 +35,11 @@ final class ArrivedKeys {
 
     private int size;
 
-    /** @param expected how many keys may arrive; it grows if there are more */
+    /**
+     * Creates a table with room for about the expected number of keys. It grows if more arrive.
+     *
+     * @param expected how many keys may arrive; it grows if there are more
+     */
     ArrivedKeys(int keyWords, int expected) {
         this.keyWords = keyWords;
         this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
@@ -71,7 +77,7 @@ final class ArrivedKeys {
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
     private static int homeSlot(long hash, int capacity) {
-        return (int) ((hash & 0xFFFFFFFFL) * capacity >>> 32);
+        return (int) ((Integer.toUnsignedLong((int) hash) * capacity) >>> Integer.SIZE);
     }
 
     /** The slot of the key, or the free one where it goes. */
@@ -125,7 +131,9 @@ final class ArrivedKeys {
         arrivalNumbers = new int[capacity];
         for (int i = 0; i < oldNumbers.length; i++) {
             if (oldNumbers[i] != 0) {
-                put(findSlot(oldSlots, i * keyWords, Hash.at(oldSlots, i * keyWords, keyWords)), oldSlots, i * keyWords, oldNumbers[i]);
+                int offset = i * keyWords;
+                int slot = findSlot(oldSlots, offset, Hash.at(oldSlots, offset, keyWords));
+                put(slot, oldSlots, offset, oldNumbers[i]);
             }
         }
     }
@@ -176,7 +184,7 @@ final class ArrivedKeys {
             return runSize;
         }
         int at = runSize;
-        while (at > 0 && compare(run, (at - 1) * keyWords, slots, slot * keyWords, keyWords) > 0) {
+        while (at > 0 && SortedRuns.compare(run, (at - 1) * keyWords, slots, slot * keyWords, keyWords) > 0) {
             System.arraycopy(run, (at - 1) * keyWords, run, at * keyWords, keyWords);
             at--;
         }
@@ -184,50 +192,5 @@ final class ArrivedKeys {
         return runSize + 1;
     }
 
-    /** The order of runs: by the part of the hash that chooses the slot, then by key. */
-    private static int compare(long[] a, int i, long[] b, int j, int keyWords) {
-        int comparison = Integer.compareUnsigned((int) Hash.at(a, i, keyWords), (int) Hash.at(b, j, keyWords));
-        if (comparison != 0) {
-            return comparison;
-        }
-        comparison = Long.compare(a[i], b[j]);
-        return comparison != 0 || keyWords == 1 ? comparison : Long.compare(a[i + 1], b[j + 1]);
-    }
-
-    /** Merges two disjoint sorted runs. */
-    static long[] merged(long[] a, long[] b, int keyWords) {
-        long[] merged = new long[a.length + b.length];
-        int i = 0;
-        int j = 0;
-        for (int at = 0; at < merged.length; at += keyWords) {
-            if (j == b.length || i < a.length && compare(a, i, b, j, keyWords) < 0) {
-                System.arraycopy(a, i, merged, at, keyWords);
-                i += keyWords;
-            } else {
-                System.arraycopy(b, j, merged, at, keyWords);
-                j += keyWords;
-            }
-        }
-        return merged;
-    }
-
-    /**
-     * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
-     * merged. The lengths thus fall geometrically, and the runs stay few.
-     */
-    static long[][] with(long[][] runs, long[] more, int keyWords) {
-        long[] last = more;
-        int keptRuns = runs.length;
-        while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {
-            keptRuns--;
-            last = merged(runs[keptRuns], last, keyWords);
-        }
-        if (last.length == 0) {
-            return runs;
-        }
-        long[][] extended = new long[keptRuns + 1][];
-        System.arraycopy(runs, 0, extended, 0, keptRuns);
-        extended[keptRuns] = last;
-        return extended;
-    }
+    
 }

@@ -66,7 +66,7 @@ final class PartitionInbox {
     Spool takeUnvisited(Slice before, Slice next, int partitionIndex) {
         long[][] visitedRuns = before.visitedRuns[partitionIndex];
         BitSet visited = arrivals.in(visitedRuns);
-        next.visitedRuns[partitionIndex] = ArrivedKeys.with(visitedRuns, arrivals.runWithout(visited), keyWords);
+        next.visitedRuns[partitionIndex] = SortedRuns.with(visitedRuns, arrivals.runWithout(visited), keyWords);
 
         Links links = new Links();
         Spool unvisited = new Spool(stateWords, CHUNK_WORDS);

@@ -20,7 +20,7 @@ package dev.pagetwin.checker.model.explore.engine;
  * empty cache is always safe. A cache belongs to one search, one slice and one attempt at a time.
  */
 public final class SentKeys {
-    private static final int MIN_BITS = 4;
+    private static final int MIN_SLOT_BITS = 4;
     private static final int MAX_WORDS = 1 << 28;
     private static final int HEAP_DIVISOR = 8;
 
@@ -33,9 +33,11 @@ public final class SentKeys {
     private final int maxSlotBits;
 
     /** Log2 of the number of slots per partition. */
-    private int slotBits = MIN_BITS;
+    private int slotBits = MIN_SLOT_BITS;
 
+    /** The cached keys, partition after partition. A slot of zeros is empty. */
     private long[] slots;
+
     private long keysSent;
 
     /** The highest level at which a cached key was sent, or -1. */
@@ -45,7 +47,7 @@ public final class SentKeys {
         this.slice = slice;
         this.keyWords = keyWords;
         this.partitions = partitions;
-        this.maxSlotBits = Math.max(MIN_BITS, maxSlotBits);
+        this.maxSlotBits = Math.max(MIN_SLOT_BITS, maxSlotBits);
         this.slots = new long[(partitions << slotBits) * keyWords];
     }
 
@@ -54,7 +56,8 @@ public final class SentKeys {
      */
     static int mostBits(int slices, int keyWords, int partitions) {
         long words = Math.min(MAX_WORDS, Runtime.getRuntime().maxMemory() / Long.BYTES / HEAP_DIVISOR / slices);
-        return 63 - Long.numberOfLeadingZeros(Math.max(1, words / keyWords / partitions));
+        long slotsPerPartition = Math.max(1, words / keyWords / partitions);
+        return Long.numberOfTrailingZeros(Long.highestOneBit(slotsPerPartition));
     }
 
     /** The slice whose successors it holds. */
@@ -105,12 +108,12 @@ public final class SentKeys {
     private int keepUnsentOfOneWord(Successors successors, int partition, int from, int end, int to) {
         long[] keys = successors.keys();
         long[] table = slots;
-        int base = partition << slotBits;
+        int firstSlot = partition << slotBits;
         int mask = (1 << slotBits) - 1;
         int next = to;
         for (int i = from; i < end; i++) {
             long key = keys[i];
-            int slot = base | ((int) Hash.of(key) & mask);
+            int slot = firstSlot | ((int) Hash.of(key) & mask);
             // Zero marks an empty slot, so a zero key is never dropped.
             if (table[slot] != key || key == 0) {
                 table[slot] = key;
@@ -123,13 +126,13 @@ public final class SentKeys {
     private int keepUnsentOfTwoWords(Successors successors, int partition, int from, int end, int to) {
         long[] keys = successors.keys();
         long[] table = slots;
-        int base = partition << slotBits;
+        int firstSlot = partition << slotBits;
         int mask = (1 << slotBits) - 1;
         int next = to;
         for (int i = from; i < end; i++) {
             long hi = keys[2 * i];
             long lo = keys[2 * i + 1];
-            int slot = 2 * (base | ((int) Hash.of(hi, lo) & mask));
+            int slot = 2 * (firstSlot | ((int) Hash.of(hi, lo) & mask));
             if (table[slot] != hi || table[slot + 1] != lo || (hi | lo) == 0) {
                 table[slot] = hi;
                 table[slot + 1] = lo;
@@ -150,16 +153,16 @@ public final class SentKeys {
 
     /** Grows the cache, up to its limit, once the number of keys sent reaches its capacity. */
     private void grow() {
-        while (keysSent >= (long) partitions << slotBits && slotBits < maxSlotBits) {
+        while (keysSent >= ((long) partitions << slotBits) && slotBits < maxSlotBits) {
             long[] old = slots;
             int oldBits = slotBits++;
             slots = new long[(partitions << slotBits) * keyWords];
             for (int i = 0; i < old.length / keyWords; i++) {
-                int low = (int) Hash.at(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
-                // Empty slots hash to slot 0. A real key that does so too is evicted.
-                if (low != 0) {
+                int slotInPartition = (int) Hash.at(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
+                // Skip empty slots, whose zero key hashes to 0. Losing a real key that does so too is harmless.
+                if (slotInPartition != 0) {
                     int partition = i >>> oldBits;
-                    int slot = (partition << slotBits) | low;
+                    int slot = (partition << slotBits) | slotInPartition;
                     System.arraycopy(old, i * keyWords, slots, slot * keyWords, keyWords);
                 }
             }

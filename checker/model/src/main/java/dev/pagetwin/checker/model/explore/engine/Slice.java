@@ -29,7 +29,7 @@ public final class Slice implements Serializable {
     int number;
     int firstPartition;
 
-    /** For each partition, the keys of the visited states, as a few sorted arrays; see {@link ArrivedKeys}. */
+    /** For each partition, the keys of the visited states, as a few sorted arrays; see {@link SortedRuns}. */
     long[][][] visitedRuns = {};
 
     /** For each of the {@link #chunks}, the {@link Links#position} of its first state. */
@@ -86,23 +86,23 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * The same states as the slices of a search that has {@code factor} times as many. They have no statistics, which
-     * are counted already.
+     * Splits this slice into {@code factor} smaller ones, for a search that goes on with that many times more slices.
+     * The parts get the visited keys and the frontier, but no statistics or links, since those are recorded already.
      *
      * @param factor a divisor of the number of this slice's partitions
      */
     public List<Slice> split(int factor) {
-        int size = links.length / factor;
+        int partitionsPerPart = links.length / factor;
         List<Slice> parts = new ArrayList<>();
         for (int i = 0; i < factor; i++) {
-            Slice part = new Slice(number * factor + i, firstPartition + i * size, size, newStatesByAction.length);
-            part.visitedRuns = Arrays.stream(visitedRuns, i * size, (i + 1) * size).toArray(long[][][]::new);
-            int[] own = IntStream.range(0, chunks.length)
+            Slice part = new Slice(number * factor + i, firstPartition + i * partitionsPerPart, partitionsPerPart, newStatesByAction.length);
+            part.visitedRuns = Arrays.stream(visitedRuns, i * partitionsPerPart, (i + 1) * partitionsPerPart).toArray(long[][][]::new);
+            int[] chunksOfPart = IntStream.range(0, chunks.length)
                     .filter(chunk -> part.owns(Links.partition(chunkPositions[chunk])))
                     .toArray();
-            part.chunkPositions = Arrays.stream(own).mapToLong(chunk -> chunkPositions[chunk]).toArray();
-            part.chunkSizes = Arrays.stream(own).map(chunk -> chunkSizes[chunk]).toArray();
-            part.chunks = Arrays.stream(own).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
+            part.chunkPositions = Arrays.stream(chunksOfPart).mapToLong(chunk -> chunkPositions[chunk]).toArray();
+            part.chunkSizes = Arrays.stream(chunksOfPart).map(chunk -> chunkSizes[chunk]).toArray();
+            part.chunks = Arrays.stream(chunksOfPart).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
             parts.add(part);
         }
         return parts;
@@ -132,7 +132,10 @@ public final class Slice implements Serializable {
         return links;
     }
 
-    /** The slice that owns a partition. */
+    /**
+     * The slice that owns a partition, if the partitions are spread evenly over so many slices. The inverse of
+     * {@link #first}.
+     */
     static int of(int partition, int slices, int partitions) {
         return (int) (((long) partition * slices + slices - 1) / partitions);
     }
@@ -152,6 +155,7 @@ public final class Slice implements Serializable {
         int partition = Links.partition(position);
         int firstOfSlice = first(of(partition, slices, partitions), slices, partitions);
         Links.Reader reader = Links.of(links[partition - firstOfSlice]).reader();
+        // The links are delta-encoded, so read all up to the wanted one.
         for (long i = Links.index(position); i >= 0; i--) {
             reader.next();
         }

@@ -72,6 +72,7 @@ public final class StepCandidates {
         this.kind = kind;
         this.domains = domains;
         for (int arg = 0; arg < domains.size(); arg++) {
+            // Later arguments vary faster, except for the folio order; see candidate().
             if (kind.args().get(arg).name().equals("order")) {
                 fastestFirst.add(arg);
             } else {
@@ -111,6 +112,7 @@ public final class StepCandidates {
      * @throws CexException if the text is no step within the machine's bounds
      */
     public static Op read(String text, Machine machine) throws CexException {
+        // The text is line 1 of a file without a name.
         Words words = new Line("", Texts.printable(text), List.of(new Line.Piece(0, 1, 0))).words();
         Word name = words.next();
         WrittenStep step = WrittenStep.parse(1, name, words);
@@ -141,7 +143,7 @@ public final class StepCandidates {
     /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
     private static List<@Nullable Object> defaults(OpKind.Arg arg, Bounds bounds) {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
-        // A page or slot of "none" is an injected failure.
+        // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
         values.removeIf(value -> value == null);
         if (DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
             return values.subList(0, 1);
@@ -158,19 +160,19 @@ public final class StepCandidates {
     Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
         Op chosen = null;
         if (expected instanceof Result.Rejected rejected) {
-            chosen = first(inRelease.and(op -> op.guard(machine) == rejected.reason()));
+            chosen = firstMatching(inRelease.and(op -> op.guard(machine) == rejected.reason()));
         }
         if (chosen == null) {
-            chosen = first(inRelease.and(op -> op.guard(machine) == null));
+            chosen = firstMatching(inRelease.and(op -> op.guard(machine) == null));
         }
         if (chosen == null) {
-            chosen = first(inRelease.and(op -> {
+            chosen = firstMatching(inRelease.and(op -> {
                 Rejection reason = op.guard(machine);
                 return reason != null && !WRONG_CHOICE.contains(reason);
             }));
         }
         if (chosen == null) {
-            chosen = first(inRelease);
+            chosen = firstMatching(inRelease);
         }
         return chosen == null ? candidate(0) : chosen;
     }
@@ -184,7 +186,7 @@ public final class StepCandidates {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
             Op op = new StepCandidates(kind, domains, null)
-                    .first(inRelease.and(candidate -> candidate.guard(machine) == null));
+                    .firstMatching(inRelease.and(candidate -> candidate.guard(machine) == null));
             if (op != null) {
                 steps.add(abbreviated(op));
             }
@@ -207,7 +209,7 @@ public final class StepCandidates {
         return text.toString();
     }
 
-    private @Nullable Op first(Predicate<Op> test) {
+    private @Nullable Op firstMatching(Predicate<Op> test) {
         return candidates().filter(test).findFirst().orElse(null);
     }
 

@@ -229,7 +229,7 @@ class SlicesTest {
                 key[width - 1] = random.nextInt(30_000);
                 arrivals.add(key, 0, Hash.at(key, 0, width));
             }
-            runs = ArrivedKeys.with(runs, arrivals.runWithout(arrivals.in(runs)), width);
+            runs = SortedRuns.with(runs, arrivals.runWithout(arrivals.in(runs)), width);
             assertThat(runs.length).isLessThan(12);
         }
         ArrivedKeys arrived = new ArrivedKeys(width, 10);
@@ -244,7 +244,7 @@ class SlicesTest {
         long[] inOrder = arrived.runWithout(new BitSet());
         long[] merged = {};
         for (long[] run : runs) {
-            merged = ArrivedKeys.merged(merged, run, width);
+            merged = SortedRuns.merged(merged, run, width);
         }
         assertThat(merged).isEqualTo(inOrder);
     }

@@ -1,0 +1,62 @@
+package dev.pagetwin.checker.model.explore.engine;
+
+/**
+ * Stores the keys of the states that one partition has visited in earlier search levels. A hash table would need spare
+ * room, so the keys are kept in <em>runs</em>: plain arrays of keys, sorted by {@link #compare}. Each level adds one
+ * run, which {@link ArrivedKeys} produces. A key is {@code keyWords} longs, 1 or 2.
+ */
+final class SortedRuns {
+    private SortedRuns() {}
+
+    /** Compares the keys at two offsets: first by the low 32 bits of their hashes, then by their words. */
+    static int compare(long[] left, int leftOffset, long[] right, int rightOffset, int keyWords) {
+        int leftHash = (int) Hash.at(left, leftOffset, keyWords);
+        int rightHash = (int) Hash.at(right, rightOffset, keyWords);
+        if (leftHash != rightHash) {
+            return Integer.compareUnsigned(leftHash, rightHash);
+        }
+        if (left[leftOffset] != right[rightOffset] || keyWords == 1) {
+            return Long.compare(left[leftOffset], right[rightOffset]);
+        }
+        return Long.compare(left[leftOffset + 1], right[rightOffset + 1]);
+    }
+
+    /** Merges two runs that have no key in common. */
+    static long[] merged(long[] left, long[] right, int keyWords) {
+        long[] merged = new long[left.length + right.length];
+        int leftOffset = 0;
+        int rightOffset = 0;
+        for (int offset = 0; offset < merged.length; offset += keyWords) {
+            boolean takesLeft = rightOffset == right.length
+                    || (leftOffset < left.length && compare(left, leftOffset, right, rightOffset, keyWords) < 0);
+            if (takesLeft) {
+                System.arraycopy(left, leftOffset, merged, offset, keyWords);
+                leftOffset += keyWords;
+            } else {
+                System.arraycopy(right, rightOffset, merged, offset, keyWords);
+                rightOffset += keyWords;
+            }
+        }
+        return merged;
+    }
+
+    /**
+     * Returns the runs with one more appended. While the last run is at most twice as long as the new one, the two are
+     * merged. The lengths thus fall geometrically, and the runs stay few.
+     */
+    static long[][] with(long[][] runs, long[] newRun, int keyWords) {
+        long[] last = newRun;
+        int keptRuns = runs.length;
+        while (keptRuns > 0 && runs[keptRuns - 1].length <= 2 * (long) last.length) {
+            keptRuns--;
+            last = merged(runs[keptRuns], last, keyWords);
+        }
+        if (last.length == 0) {
+            return runs;
+        }
+        long[][] extended = new long[keptRuns + 1][];
+        System.arraycopy(runs, 0, extended, 0, keptRuns);
+        extended[keptRuns] = last;
+        return extended;
+    }
+}
