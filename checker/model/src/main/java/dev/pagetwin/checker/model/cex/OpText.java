@@ -25,7 +25,12 @@ public final class OpText {
 
     /** The operation for a reader: without the arguments that say only that nothing has failed or raced. */
     public static String brief(Op op) {
-        return (Ops.kindOf(op).name() + " " + args(op, arg -> !isUneventful(arg, op))).strip();
+        return (Ops.kindOf(op).name() + " " + briefArgs(op)).strip();
+    }
+
+    /** The arguments that {@link #brief} prints. */
+    public static String briefArgs(Op op) {
+        return args(op, arg -> !isUneventful(arg, op));
     }
 
     private static boolean isUneventful(OpKind.Arg arg, Op op) {

@@ -30,16 +30,17 @@ final class DescriptionDraft {
         if (skipped > 0) {
             lines.add("After " + Phrases.count(skipped, "step") + ":");
         }
-        lines.addAll(of(steps.subList(skipped, steps.size())));
+        lines.addAll(narrate(steps.subList(skipped, steps.size())));
         if (end != null) {
-            lines.addAll(end.steps().isEmpty() ? List.of() : of(end.steps()));
+            lines.addAll(end.steps().isEmpty() ? List.of() : narrate(end.steps()));
             lines.add("");
             lines.add("In the end " + end.harm().words() + ".");
         }
         return lines;
     }
 
-    private static List<String> of(List<Step> steps) {
+    /** One sentence with a clause for each step. */
+    private static List<String> narrate(List<Step> steps) {
         List<String> phrases = new ArrayList<>();
         for (Step step : steps) {
             phrases.add(phrase(step.op(), step.result()) + (phrases.size() == steps.size() - 1 ? "." : ";"));

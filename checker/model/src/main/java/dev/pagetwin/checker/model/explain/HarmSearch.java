@@ -25,9 +25,20 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Extends a counterexample past the divergence until user space sees an effect, such as lost data or tags. */
+/**
+ * Extends a counterexample until user space sees an effect, such as lost data or tags. A counterexample ends at the
+ * first wrong state, which often does no harm yet.
+ *
+ * <ol>
+ *   <li>If the failing step itself does harm, nothing is added.
+ *   <li>Otherwise random steps follow the failure, again and again, until one such continuation does harm.
+ *   <li>That continuation is shrunk.
+ *   <li>If there is none within the limit, the counterexample gets the risk of its last state, if it has one.
+ * </ol>
+ */
 final class HarmSearch {
-    private static final Set<String> ROUND = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
+    /** The kernel paths that write a page, swap it out and bring it back. */
+    private static final Set<String> SWAP_ROUND_TRIP = Set.of("store", "stg", "fault", "cow", "reclaim", "swap-in");
 
     private final Counterexample cex;
     private final Design design;
@@ -39,41 +50,47 @@ final class HarmSearch {
 
     /** Adds the user-visible effect to the counterexample, if one is found within the limit. */
     public static Counterexample withHarm(Counterexample cex, Design design, Preset preset, Limit limit) {
-        End end = new HarmSearch(cex, design).end(preset, limit);
+        End end = new HarmSearch(cex, design).search(preset, limit);
         return end == null ? cex : cex.withEnd(end);
     }
 
-    private @Nullable End end(Preset preset, Limit limit) {
-        End at = End.of(cex, design, List.of());
-        if (at != null || ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) == null) {
+    private @Nullable End search(Preset preset, Limit limit) {
+        boolean harmsAtOnce = End.of(cex, design, List.of()) != null;
+        if (harmsAtOnce || !canContinue()) {
             return End.of(cex, design);
         }
-        List<Generator> generators = List.of(new Generator(near(preset)), new Generator(preset));
+        List<Generator> generators = List.of(new Generator(focusedPreset(preset)), new Generator(preset));
         long steps = 0;
-        for (int randomRun = 0; !limit.reached(steps); randomRun++) {
+        for (int seed = 0; !limit.reached(steps); seed++) {
+            Generator generator = generators.get(seed % generators.size());
             List<Op> ops = new ArrayList<>();
-            boolean harms = harms(generators.get(randomRun % generators.size()).randomRun(randomRun), ops);
+            boolean harms = continueAtRandom(generator.randomRun(seed), ops);
             steps += cex.steps().size() + ops.size();
             if (harms) {
-                return shortest(ops, limit);
+                return shrink(ops, limit);
             }
         }
         return End.of(cex, design);
     }
 
+    /** Whether the implementation is still in a state from which further steps can be judged. */
+    private boolean canContinue() {
+        return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) != null;
+    }
+
     /** A preset limited to the counterexample's code paths plus a swap round trip, so that steps interact often. */
-    private Preset near(Preset preset) {
+    private Preset focusedPreset(Preset preset) {
         Set<String> paths = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
-        paths.addAll(ROUND);
-        Set<String> frozen = Ops.KINDS.stream()
+        paths.addAll(SWAP_ROUND_TRIP);
+        Set<String> disabled = Ops.KINDS.stream()
                 .filter(kind -> !paths.contains(kind.path()))
                 .map(OpKind::name)
                 .collect(Collectors.toSet());
-        return new Preset(preset.name(), preset.theme(), cex.bounds(), Preset.MORE, frozen);
+        return new Preset(preset.name(), preset.theme(), cex.bounds(), Preset.MORE, disabled);
     }
 
     /** Whether a random continuation has a user-visible effect. Appends its steps to {@code ops}. */
-    private boolean harms(Generator.RandomRun randomRun, List<Op> ops) {
+    private boolean continueAtRandom(Generator.RandomRun randomRun, List<Op> ops) {
         ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
         while (after != null && after.harm() == null && ops.size() < randomRun.length()) {
             Op op = after.next(randomRun::next);
@@ -85,21 +102,22 @@ final class HarmSearch {
         return after != null && after.harm() != null;
     }
 
-    private End shortest(List<Op> ops, Limit limit) {
-        Run run = run(ops);
+    /** Removes the steps of a harmful continuation that the harm does not need. */
+    private End shrink(List<Op> ops, Limit limit) {
+        Run run = runForShrinker(ops);
         Divergence harm = run.divergence();
         if (harm == null) {
             throw design.notRepeated();
         }
-        Run min = Minimiser.minimise(
+        Run shrunk = Minimiser.minimise(
                         cex.bounds(),
                         ops,
                         FailureIdentity.of(harm),
-                        this::run,
+                        this::runForShrinker,
                         ReplayCost.shrinking(cex.bounds(), cex.steps().size() + ops.size())
                                 .or(limit.stop()))
                 .run();
-        End end = End.of(cex, design, min.ops());
+        End end = End.of(cex, design, shrunk.ops());
         if (end == null) {
             throw design.notRepeated();
         }
@@ -107,7 +125,7 @@ final class HarmSearch {
     }
 
     /** Runs the continuation for the shrinker, reporting a user-visible effect as an invariant violation. */
-    private Run run(List<Op> ops) {
+    private Run runForShrinker(List<Op> ops) {
         End end = End.of(cex, design, ops);
         if (end == null) {
             return new Run(ops, Collections.nCopies(ops.size(), Result.OK), null);

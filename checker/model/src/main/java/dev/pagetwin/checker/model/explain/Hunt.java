@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.explain;
 
+import java.util.function.UnaryOperator;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -41,21 +42,41 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Produces a counterexample: finds a failing run, shrinks it and describes it. */
+/**
+ * Turns a failing run into a {@link Counterexample} that a person can read. The usual stages are:
+ *
+ * <ol>
+ *   <li>Shrink the machine, and then the steps, while the failure keeps its {@link FailureIdentity}.
+ *   <li>Rule out that the reference implementation fails the same steps, which would be no bug of the design.
+ *   <li>Search for further steps after which user space sees an effect; see {@link HarmSearch}.
+ *   <li>Draft a description; see {@link DescriptionDraft}.
+ * </ol>
+ *
+ * <p>There is an entry point for each source of a failure, and each runs the stages that apply:
+ *
+ * <ul>
+ *   <li>{@link #bug} searches for a seeded (deliberately planted) bug itself;
+ *   <li>{@link #design} and {@link #searchingAgainIfLong} take a failure of the random search;
+ *   <li>{@link #chain} and {@link #chainOfOwnOps} take one of a jqwik test, whose steps are an action chain;
+ *   <li>{@link #shortest} takes one of the exhaustive search;
+ *   <li>{@link #byHand} takes steps that the user has chosen;
+ *   <li>{@link #shrunk} takes an existing counterexample.
+ * </ul>
+ */
 public final class Hunt {
     /** Maximum length of a preset's name in a file. */
-    private static final int LONGEST = 60;
+    private static final int MAX_PRESET_NAME = 60;
 
     /** The id of a counterexample until its steps are known. */
     private static final String UNNAMED = "unnamed";
 
     /** Minimum step budget for finding a user-visible effect: one or two seconds. */
-    private static final long MIN = 20_000;
+    private static final long MIN_STEPS_FOR_HARM = 20_000;
 
     /** A shrunk run of more steps is hard to read, so a shorter failure is worth a search. */
     private static final int READABLE_STEPS = 40;
 
-    /** The budget of that search, in steps of Java: a few seconds. */
+    /** The budget of the search for a shorter failure: a few seconds. A design whose steps cost more gets fewer. */
     private static final long STEPS_FOR_SHORTER_FAILURE = 120_000;
 
     private final long seed;
@@ -87,14 +108,15 @@ public final class Hunt {
         if (found == null) {
             return new Detected(bug, steps, null, List.of());
         }
-        FailureIdentity keep = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
-        MinimisedRun minimised = minimised(preset.bounds(), bug.design(), compare, found.ops(), keep, stop);
+        FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
+        MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
         Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        return new Detected(
-                bug, steps, about(bug, described(raw, bug.design(), preset, Math.max(MIN, steps))), found.ops());
+        Counterexample described = withHarmAndDescription(raw, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
+        return new Detected(bug, steps, namedAfter(bug, described), found.ops());
     }
 
-    private static Counterexample about(SeededBug bug, Counterexample raw) {
+    /** Gives a counterexample the id and the title of its seeded bug. */
+    private static Counterexample namedAfter(SeededBug bug, Counterexample raw) {
         // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
         return (SeededBugs.named(bug.id()) == null ? raw : raw.withBug(bug.id())).named(bug.id(), bug.title());
     }
@@ -108,9 +130,9 @@ public final class Hunt {
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         ReferenceBug.ruleOut(preset.bounds(), design, ops);
-        boolean shows = bug != null && bug.compare() != Compare.RESULTS;
-        Counterexample raw = proven(design, compare, preset, ops, bug == null || !shows ? List.of() : bug.mustBreak());
-        return bug == null ? raw.namedBySteps() : about(bug, raw);
+        List<String> mustBreak = bug != null && bug.compare() != Compare.RESULTS ? bug.mustBreak() : List.of();
+        Counterexample raw = fromExhaustiveTrace(design, compare, preset, ops, mustBreak);
+        return bug == null ? raw.namedBySteps() : namedAfter(bug, raw);
     }
 
     /**
@@ -133,17 +155,18 @@ public final class Hunt {
                 .withDescription(DescriptionDraft.of(raw.steps(), end), "");
     }
 
-    private static Counterexample proven(
+    /** Simplifies and describes a trace of the exhaustive search, which must keep breaking {@code mustBreak}. */
+    private static Counterexample fromExhaustiveTrace(
             Design design, Compare compare, Preset preset, List<Op> ops, List<String> mustBreak) {
         Run run;
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
-            // The search reports the state that is stuck. An earlier one may already have no way out.
+            // The search reports the state that is stuck. An earlier state may already be doomed, so the run is shrunk.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
-            FailureIdentity keep = FailureIdentity.of(reproduced(stalled.divergence(), design));
-            MinimisedRun shrunk = minimisedWithin(preset, design, compare, stalled.ops(), keep, Integer.MAX_VALUE);
+            FailureIdentity identity = FailureIdentity.of(requireFailure(stalled.divergence(), design));
+            MinimisedRun shrunk = minimiseWithin(preset, design, compare, stalled.ops(), identity, Integer.MAX_VALUE);
             run = shrunk.run();
-            minimal = claim(shrunk, ops.size());
+            minimal = lengthClaim(shrunk, ops.size());
         } else {
             run = plain(preset, design, compare, ops, mustBreak);
             minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
@@ -151,7 +174,7 @@ public final class Hunt {
         Counterexample raw = Counterexample.found(
                 UNNAMED,
                 DesignField.of(design),
-                name(preset),
+                presetName(preset),
                 preset.bounds(),
                 compare,
                 run,
@@ -162,16 +185,17 @@ public final class Hunt {
     }
 
     /**
-     * The preset's simplest run of the same length that has the same failure and violates the given properties.
+     * Simplifies a shortest run without changing its length. The result has the same failure, uses only the preset's
+     * operations, and breaks the given properties.
      *
      * @throws Unsupported if the run does not fail at its last operation
      */
     public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
-        Divergence divergence = reproduced(found.ops().size() == ops.size() ? found.divergence() : null, design);
-        FailureIdentity keep = FailureIdentity.of(divergence).breaking(mustBreak);
-        MinimisedRun plain = minimisedWithin(preset, design, compare, ops, keep, ops.size());
-        // The search has ruled out every shorter run with the wanted failure.
+        Divergence divergence = requireFailure(found.ops().size() == ops.size() ? found.divergence() : null, design);
+        FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
+        MinimisedRun plain = minimiseWithin(preset, design, compare, ops, identity, ops.size());
+        // The search has ruled out every shorter run with the wanted failure, so a shorter result is another failure.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
 
@@ -223,6 +247,7 @@ public final class Hunt {
         return shrunkAndDescribed(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
+    /** Runs all four stages. The shrinker may use only the {@code allowed} operations. */
     private Counterexample shrunkAndDescribed(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
         RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
@@ -233,14 +258,14 @@ public final class Hunt {
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
         Counterexample raw = counterexample(
                         UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
-                .withMinimal(claim(minimised, found.ops().size()))
+                .withMinimal(lengthClaim(minimised, found.ops().size()))
                 .namedBySteps();
         // Random steps would not come near the failure in a large machine, and each try replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && raw.steps().size() <= SizeShrinker.LONG_RUN;
-        return described(raw, design, preset, searchesHarm ? MIN : 0);
+        return withHarmAndDescription(raw, design, preset, searchesHarm ? MIN_STEPS_FOR_HARM : 0);
     }
 
-    /** The failure in bounds that are no larger than it needs, and without the pages that take no part. */
+    /** The same failure on a machine that is no larger than it needs; the original if it cannot be reproduced there. */
     private static RandomSearch.Found withSmallerSizes(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed, Stop stop) {
         Bounds bounds = found.preset().bounds();
@@ -266,42 +291,40 @@ public final class Hunt {
                 stop);
     }
 
-    /** The name of a preset in a counterexample file. */
-    private static String name(Preset preset) {
+    /**
+     * The name of a preset in a counterexample file. A combination of features, such as {@code swap+fork}, keeps its
+     * name up to the first {@code @}. Any other name is put in kebab case.
+     */
+    private static String presetName(Preset preset) {
         String withoutSuffixes = preset.name().replaceFirst("@.*", "");
-        return preset.features().isEmpty() || withoutSuffixes.length() > LONGEST
-                ? Texts.kebab(preset.name(), LONGEST)
+        return preset.features().isEmpty() || withoutSuffixes.length() > MAX_PRESET_NAME
+                ? Texts.kebab(preset.name(), MAX_PRESET_NAME)
                 : withoutSuffixes;
     }
 
-    private static MinimisedRun minimised(
-            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity keep, Stop stop) {
+    private static MinimisedRun minimise(
+            Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
         try {
-            return Minimiser.minimise(bounds, ops, keep, list -> Run.of(bounds, design, compare, list), budget);
+            return Minimiser.minimise(bounds, ops, identity, list -> Run.of(bounds, design, compare, list), budget);
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
     }
 
     /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
-    private static MinimisedRun minimisedWithin(
-            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity keep, int maxSteps) {
+    private static MinimisedRun minimiseWithin(
+            Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
+        UnaryOperator<List<Op>> onlyEnabled = candidate -> candidate.stream().filter(op -> enabled.contains(Preset.letterOf(op))).toList();
         try {
             return Minimiser.minimise(
                     bounds,
                     ops,
-                    keep,
-                    list -> Run.of(
-                            bounds,
-                            design,
-                            compare,
-                            list.stream()
-                                    .filter(op -> enabled.contains(Preset.letterOf(op)))
-                                    .toList()),
+                    identity,
+                    candidate -> Run.of(bounds, design, compare, onlyEnabled.apply(candidate)),
                     ReplayCost.shrinking(bounds, ops.size()),
                     maxSteps);
         } catch (NoFailureToShrink e) {
@@ -311,12 +334,13 @@ public final class Hunt {
 
     private static Counterexample counterexample(
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
-        Minimal minimal = claim(minimised, minimised.from());
+        Minimal minimal = lengthClaim(minimised, minimised.from());
         return Counterexample.found(
-                id, design, name(preset), preset.bounds(), compare, minimised.run(), minimal, source);
+                id, design, presetName(preset), preset.bounds(), compare, minimised.run(), minimal, source);
     }
 
-    private Counterexample described(Counterexample raw, Design design, Preset preset, long steps) {
+    /** Runs the last two stages, with a budget of {@code steps} for the search for an effect. */
+    private Counterexample withHarmAndDescription(Counterexample raw, Design design, Preset preset, long steps) {
         Counterexample harm =
                 HarmSearch.withHarm(raw, design, preset, Limit.ofSteps(steps).or(stop));
         return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
@@ -326,16 +350,19 @@ public final class Hunt {
     public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
         // A file of an earlier version may not name all properties that its steps break now.
         Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
-        FailureIdentity keep = FailureIdentity.of(reproduced(replay.divergence(), design));
-        MinimisedRun minimised = minimised(cex.bounds(), design, cex.compare(), cex.ops(), keep, stop);
+        FailureIdentity identity = FailureIdentity.of(requireFailure(replay.divergence(), design));
+        MinimisedRun minimised = minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
         if (minimised.ops().equals(cex.ops())) {
             return cex;
         }
         Integer from = cex.minimal().from();
-        return cex.withRun(minimised.run(), claim(minimised, from == null ? minimised.from() : from));
+        return cex.withRun(minimised.run(), lengthClaim(minimised, from == null ? minimised.from() : from));
     }
 
-    /** Recomputes the user-visible effect of a counterexample whose steps have changed. */
+    /**
+     * Recomputes the user-visible effect of a counterexample whose steps have changed. The further steps of the version
+     * {@code before} are tried first.
+     */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
         End old = before.end();
@@ -346,18 +373,24 @@ public final class Hunt {
         Preset widened = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         return end == null
                 ? HarmSearch.withHarm(
-                        changed, design, widened, Limit.ofSteps(MIN).or(stop))
+                        changed, design, widened, Limit.ofSteps(MIN_STEPS_FOR_HARM).or(stop))
                 : changed.withEnd(end);
     }
 
-    private static Minimal claim(MinimisedRun minimised, int from) {
+    /** What the file says about its length: how far shrinking got, and {@code from} how many steps. */
+    private static Minimal lengthClaim(MinimisedRun minimised, int from) {
         Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int steps = minimised.ops().size();
-        // A run that has taken munmap or exit for a rarer call may have grown.
+        // The shrinker may replace a rare call by munmap or exit, which can take more steps. Then no former length is
+        // claimed.
         return new Minimal(steps, from < steps ? null : from, claim);
     }
 
-    private static Divergence reproduced(@Nullable Divergence replayed, Design design) {
+    /**
+     * Returns the failure of a replay. If there is none, the design does not behave the same way twice, and this
+     * throws.
+     */
+    private static Divergence requireFailure(@Nullable Divergence replayed, Design design) {
         if (replayed == null) {
             throw design.notRepeated();
         }

@@ -20,13 +20,17 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Uses exhaustive search to prove that a counterexample is the shortest within its bounds, among the runs without a
- * race if it has none.
+ * Proves by exhaustive search that no shorter run on the same machine has the failure of a counterexample. The caller
+ * explores the {@link #question}, and passes the result to {@link #proven}.
+ *
+ * <p>If the counterexample has no race, only runs without one are searched.
  */
 public final class Proof {
     private final Counterexample cex;
     private final Design design;
-    private final FailureIdentity keep;
+
+    /** The failure that a shorter run must have. */
+    private final FailureIdentity identity;
 
     /**
      * Prepares the proof.
@@ -42,23 +46,24 @@ public final class Proof {
         this.design = design;
         String id = cex.bug();
         SeededBug bug = id == null ? null : SeededBugs.named(id);
-        // Not the recorded failure: were its headline out of date, no run would match, and any length would be proven.
+        // The failure is taken from a replay. If the one in the file were out of date, no run would match it, and any
+        // length would count as proven.
         Divergence replayed =
                 Run.of(cex.bounds(), design, cex.compare(), cex.ops()).divergence();
         Divergence divergence = replayed == null ? cex.divergence() : replayed;
-        this.keep = FailureIdentity.of(divergence)
+        this.identity = FailureIdentity.of(divergence)
                 .breaking(bug != null && bug.shownBy(divergence) ? bug.mustBreak() : List.of());
     }
 
     /** The search for a shorter run with the same failure. Unnecessary for a one-step counterexample. */
     public Question question(boolean symmetry) {
-        int fewer = Math.max(1, cex.steps().size() - 1);
+        int maxSteps = Math.max(1, cex.steps().size() - 1);
         // A race can stand for a step of its own, and would make the run shorter but no simpler.
         boolean races = cex.ops().stream().anyMatch(Raced.class::isInstance);
         return Question.all(races ? preset() : preset().withoutRaces(), design, symmetry)
                 .comparing(cex.compare())
-                .onlyMatching(keep::keeps)
-                .within(fewer);
+                .onlyMatching(identity::keeps)
+                .within(maxSteps);
     }
 
     /** The counterexample's preset if it matches the steps and bounds; otherwise all operations within the bounds. */
@@ -87,6 +92,6 @@ public final class Proof {
             return cex.withMinimal(new Minimal(steps, from, Minimal.Claim.SHORTEST));
         }
         Minimal minimal = new Minimal(shorter.size(), from == null ? steps : from, Minimal.Claim.SHORTEST);
-        return cex.withRun(Hunt.plain(preset(), design, cex.compare(), shorter, keep.broken()), minimal);
+        return cex.withRun(Hunt.plain(preset(), design, cex.compare(), shorter, identity.broken()), minimal);
     }
 }

@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
@@ -23,74 +28,114 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes a state as a list of independent attributes for each object (mm, PTE, page, swap slot). The record of
- * user-space stores is omitted.
+ * Describes one state in words, for the timelines that {@link Lanes} builds. Each object (a process, an address, a page
+ * frame, a swap slot and so on) gets a list of attributes, such as
+ * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object always has the same number of
+ * attributes in the same order, so two states can be compared attribute by attribute.
+ *
+ * <p>The specification's record of what user space has stored is left out.
  */
 final class Cells {
-    private final Map<LaneKind.Key, List<String>> cells = new LinkedHashMap<>();
+    private final Map<LaneKind.Key, List<String>> attributesByObject = new LinkedHashMap<>();
 
     private Cells() {}
 
     /** The attributes by object name. All states with the same bounds have the same keys and order. */
     static Map<LaneKind.Key, List<String>> of(RecordedRun.Side side) {
-        Cells out = new Cells();
+        Cells cells = new Cells();
         Machine m = side.machine();
-        for (var mm : m.bounds().mmIds()) {
-            Mm space = m.mms().get(mm);
-            out.put(LaneKind.MM.named(mm.symbol()), space == null ? "does not exist" : "exists");
-            out.put(LaneKind.CALL.named(mm + " call"), space == null ? "none" : ValueText.text(space.call()));
-            for (var va : m.bounds().vaIds()) {
-                Vma vma = space == null ? null : space.vmas().get(va);
-                out.put(
-                        LaneKind.PTE.named(mm + " " + va, va),
-                        vma(vma),
-                        entryText(space == null ? null : space.ptes().get(va))
-                                + (space == null || space.leafOf(va) == null ? "" : " PMD-mapped"),
-                        pin(space == null ? null : space.pins().get(va)));
-            }
-        }
-        m.pages()
-                .forEach((pfn, page) ->
-                        out.page(pfn, use(m, pfn), page, m.folios().get(pfn)));
-        m.slots()
-                .forEach((id, slot) -> out.put(
-                        LaneKind.SLOT.named(id.symbol(), id),
-                        ValueText.text(slot.state()),
-                        content(ReportedMachine.content(m, id))));
-        for (var offset : m.bounds().offsetIds()) {
-            out.put(
-                    LaneKind.OFFSET.named(offset.symbol(), offset),
-                    entryText(m.file().entries().get(offset)));
-        }
-        m.devices().forEach((id, device) -> {
-            String number = m.bounds().devices() == 1 ? "" : " " + id;
-            out.put(LaneKind.DEVICE.named("swap device" + number), ValueText.text(device));
-        });
-        side.accounting()
-                .storageUsers()
-                .forEach((block, users) -> out.put(
-                        LaneKind.TAG_BLOCK.named(block + " tag block", block),
-                        users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page")));
-        out.put(
-                LaneKind.LEAKED_TAGS.named("leaked tag storage"),
-                ValueText.text(side.accounting().leakedTags()));
-        return out.cells;
+        m.bounds().mmIds().forEach(mm -> cells.addProcess(m, mm));
+        m.pages().forEach((pfn, page) -> cells.addPage(m, pfn, page));
+        cells.addSlots(m);
+        cells.addSharedFile(m);
+        cells.addSwapDevices(m);
+        cells.addTagStorage(side.accounting());
+        return cells.attributesByObject;
     }
 
     /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
     static Map<LaneKind.Key, List<String>> counters(RecordedRun.Side side) {
-        Cells out = new Cells();
-        side.accounting().references().forEach((pfn, n) -> out.put(LaneKind.COUNTER.named(pfn + " refcount", pfn), n.toString()));
-        side.accounting().mappings().forEach((pfn, n) -> out.put(LaneKind.COUNTER.named(pfn + " mapcount", pfn), n.toString()));
-        side.accounting().users().forEach((slot, n) -> out.put(LaneKind.COUNTER.named(slot + " swap count", slot), n.toString()));
-        return out.cells;
+        Cells cells = new Cells();
+        Accounting accounting = side.accounting();
+        accounting.references().forEach((pfn, count) -> cells.addCounter(pfn, "refcount", count));
+        accounting.mappings().forEach((pfn, count) -> cells.addCounter(pfn, "mapcount", count));
+        accounting.users().forEach((slot, count) -> cells.addCounter(slot, "swap count", count));
+        return cells.attributesByObject;
     }
 
     private void put(LaneKind.Key object, String... attributes) {
-        cells.put(object, List.of(attributes));
+        attributesByObject.put(object, List.of(attributes));
     }
 
-    private static String vma(@Nullable Vma vma) {
+    private void addCounter(Id id, String counter, int count) {
+        put(LaneKind.COUNTER.named(id + " " + counter, id), String.valueOf(count));
+    }
+
+    /** Adds a process, its call in progress, and each of its addresses. The process need not exist in this state. */
+    private void addProcess(Machine m, MmId id) {
+        Mm mm = m.mms().get(id);
+        put(LaneKind.MM.named(id.symbol()), mm == null ? "does not exist" : "exists");
+        put(LaneKind.CALL.named(id + " call"), mm == null ? "none" : ValueText.text(mm.call()));
+        for (Va va : m.bounds().vaIds()) {
+            LaneKind.Key address = LaneKind.PTE.named(id + " " + va, va);
+            if (mm == null) {
+                put(address, vmaText(null), pteText(null), pinText(null));
+            } else {
+                String pte = pteText(mm.ptes().get(va)) + (mm.leafOf(va) == null ? "" : " PMD-mapped");
+                put(address, vmaText(mm.vmas().get(va)), pte, pinText(mm.pins().get(va)));
+            }
+        }
+    }
+
+    /** Adds a page frame. Only the head page of a folio shows the folio's flags. */
+    private void addPage(Machine m, Pfn pfn, Page page) {
+        Folio folio = m.folios().get(pfn);
+        SlotId slot = folio == null ? null : folio.slot();
+        put(
+                LaneKind.PAGE.named(pfn.symbol(), pfn),
+                allocationText(m, pfn),
+                page.exclusive() ? "exclusive" : "not exclusive",
+                "data " + Integer.toHexString(page.data()),
+                tagsText(page),
+                slot == null ? "not in swap cache" : "in swap cache at " + slot,
+                lockText(folio == null ? FolioLock.NONE : folio.lock()),
+                destinationText(folio == null ? null : folio.to()),
+                folio != null && folio.dirty() ? "dirty" : "clean",
+                folio != null && folio.writeback() ? "under writeback" : "not under writeback",
+                folio != null && folio.lazyFree() ? "lazyfree" : "not lazyfree",
+                folio != null && folio.ksm() ? "merged" : "not merged");
+    }
+
+    private void addSlots(Machine m) {
+        m.slots().forEach((id, slot) -> {
+            String content = slotContentText(ReportedMachine.content(m, id));
+            put(LaneKind.SLOT.named(id.symbol(), id), ValueText.text(slot.state()), content);
+        });
+    }
+
+    private void addSharedFile(Machine m) {
+        for (Offset offset : m.bounds().offsetIds()) {
+            FileEntry entry = m.file().entries().get(offset);
+            put(LaneKind.OFFSET.named(offset.symbol(), offset), fileEntryText(entry));
+        }
+    }
+
+    private void addSwapDevices(Machine m) {
+        m.devices().forEach((id, device) -> {
+            String number = m.bounds().devices() == 1 ? "" : " " + id;
+            put(LaneKind.DEVICE.named("swap device" + number), ValueText.text(device));
+        });
+    }
+
+    private void addTagStorage(Accounting accounting) {
+        accounting.storageUsers().forEach((block, users) -> {
+            String use = users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page");
+            put(LaneKind.TAG_BLOCK.named(block + " tag block", block), use);
+        });
+        put(LaneKind.LEAKED_TAGS.named("leaked tag storage"), ValueText.text(accounting.leakedTags()));
+    }
+
+    private static String vmaText(@Nullable Vma vma) {
         if (vma == null) {
             return "no VMA";
         }
@@ -99,14 +144,14 @@ final class Cells {
                 + offsetText;
     }
 
-    private static String entryText(@Nullable FileEntry entry) {
-        if (entry instanceof FileEntry.Resident r) {
-            return "-> " + r.page();
+    private static String fileEntryText(@Nullable FileEntry entry) {
+        if (entry instanceof FileEntry.Resident resident) {
+            return "-> " + resident.page();
         }
-        return entry instanceof FileEntry.Swapped s ? "-> swap " + s.slot() : "hole";
+        return entry instanceof FileEntry.Swapped swapped ? "-> swap " + swapped.slot() : "hole";
     }
 
-    private static String age(AccessFlag age) {
+    private static String ageText(AccessFlag age) {
         return switch (age) {
             case YOUNG -> "";
             case OLD -> " old";
@@ -114,60 +159,43 @@ final class Cells {
         };
     }
 
-    private static String entryText(@Nullable Pte pte) {
-        if (pte instanceof Pte.Present p) {
-            String flags = (p.tagged() ? " tagged" : "") + (p.dirty() ? " dirty" : "");
-            return "-> " + p.page() + " " + ValueText.text(p.prot()) + flags + age(p.age());
+    private static String pteText(@Nullable Pte pte) {
+        if (pte instanceof Pte.Present present) {
+            String flags = (present.tagged() ? " tagged" : "") + (present.dirty() ? " dirty" : "");
+            return "-> " + present.page() + " " + ValueText.text(present.prot()) + flags + ageText(present.age());
         }
-        if (pte instanceof Pte.Zero z) {
-            return "-> the zero page " + ValueText.text(z.prot()) + (z.tagged() ? " tagged" : "");
+        if (pte instanceof Pte.Zero zero) {
+            return "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
         }
-        if (pte instanceof Pte.Migration e) {
+        if (pte instanceof Pte.Migration migration) {
             String kind;
-            if (e.writable()) {
+            if (migration.writable()) {
                 kind = " rw";
-            } else if (e.exclusive()) {
+            } else if (migration.exclusive()) {
                 kind = " ro exclusive";
             } else {
                 kind = " ro";
             }
-            return "-> " + e.page() + " migrating" + kind + (e.dirty() ? " dirty" : "");
+            return "-> " + migration.page() + " migrating" + kind + (migration.dirty() ? " dirty" : "");
         }
-        return pte instanceof Pte.Swap s ? "-> swap " + s.slot() + (s.exclusive() ? " exclusive" : "") : "no PTE";
+        return pte instanceof Pte.Swap swapped ? "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "") : "no PTE";
     }
 
-    private static String pin(@Nullable PinnedPage pin) {
+    private static String pinText(@Nullable PinnedPage pin) {
         if (pin == null) {
             return "not pinned";
         }
         return "pinned " + pin.page() + (pin.write() ? " rw" : " ro") + (pin.placed() ? "" : " elsewhere");
     }
 
-    private static String use(Machine m, Pfn pfn) {
+    private static String allocationText(Machine m, Pfn pfn) {
         if (m.free(pfn)) {
             return "free";
         }
         return m.folios().has(pfn) ? "allocated" : "in folio " + m.head(pfn);
     }
 
-    private void page(Pfn pfn, String use, Page page, @Nullable Folio folio) {
-        SlotId slot = folio == null ? null : folio.slot();
-        put(
-                LaneKind.PAGE.named(pfn.symbol(), pfn),
-                use,
-                page.exclusive() ? "exclusive" : "not exclusive",
-                "data " + Integer.toHexString(page.data()),
-                tags(page),
-                slot == null ? "not in swap cache" : "in swap cache at " + slot,
-                lock(folio == null ? FolioLock.NONE : folio.lock()),
-                to(folio == null ? null : folio.to()),
-                folio != null && folio.dirty() ? "dirty" : "clean",
-                folio != null && folio.writeback() ? "under writeback" : "not under writeback",
-                folio != null && folio.lazyFree() ? "lazyfree" : "not lazyfree",
-                folio != null && folio.ksm() ? "merged" : "not merged");
-    }
-
-    private static String lock(FolioLock lock) {
+    private static String lockText(FolioLock lock) {
         return switch (lock) {
             case NONE -> "unlocked";
             case RECLAIM -> "locked";
@@ -179,7 +207,8 @@ final class Cells {
         };
     }
 
-    private static String to(@Nullable Destination to) {
+    /** How far the migration of a folio has come. */
+    private static String destinationText(@Nullable Destination to) {
         if (to == null) {
             return "no destination";
         }
@@ -189,12 +218,12 @@ final class Cells {
         return (to.moved() ? "moved to " : "copied to ") + to.page();
     }
 
-    private static String content(Page saved) {
+    private static String slotContentText(Page saved) {
         boolean nothing = saved.data() == 0 && !saved.tagged();
-        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tags(saved);
+        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tagsText(saved);
     }
 
-    private static String tags(Page page) {
+    private static String tagsText(Page page) {
         return switch (page.tagState()) {
             case UNTAGGED -> "untagged";
             case LOCKED -> "tags being written";

@@ -9,7 +9,10 @@ import dev.pagetwin.checker.model.twin.text.ValueText;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** JSON output for counterexamples. */
+/**
+ * A counterexample as JSON. The components of this record and of the nested ones are the keys. They follow the fields
+ * of a {@code .cex} file; see {@link Counterexample}.
+ */
 public record CexJson(
         String id,
         String title,
@@ -44,6 +47,7 @@ public record CexJson(
                 cex.why());
     }
 
+    /** The user-visible effect, the number of the step after which it shows, and the further steps that lead there. */
     record HarmJson(int step, String property, String words, List<StepJson> steps) {
         static HarmJson of(Counterexample cex, Counterexample.End end) {
             return new HarmJson(
@@ -66,6 +70,7 @@ public record CexJson(
         }
     }
 
+    /** The failure: its kind, its step, the properties that it breaks, and the fields that differ. */
     record DivergenceJson(
             @SerializedName("class") String failure,
             int step,

@@ -19,54 +19,69 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Formats a counterexample as text, at most {@value Wrap#WIDTH} characters wide. */
+/**
+ * Formats a counterexample for the terminal, in lines of at most {@value Wrap#WIDTH} characters. The output of
+ * {@code show} has, in this order:
+ *
+ * <ol>
+ *   <li>the {@link FailureSentence}, and the file's title and description;
+ *   <li>the steps ({@link StepsText}), the properties that the last one breaks, and the fields that differ after it;
+ *   <li>the changes of each object, step by step ({@link Lanes});
+ *   <li>why each broken hardware rule matters;
+ *   <li>the design and the size of the machine.
+ * </ol>
+ *
+ * <p>The HTML page of a counterexample reuses the pieces that are public here.
+ */
 public final class CexText {
     /** A report lists this many differences, and counts the others. */
     private static final int DIFFERENCES_SHOWN = 6;
 
+    private static final int FIELD_NAME_WIDTH = 10;
+
     private final Counterexample cex;
-    private final Colours paint;
+    private final Colours colours;
     private final List<String> lines = new ArrayList<>();
 
-    private CexText(Counterexample cex, Colours paint) {
+    private CexText(Counterexample cex, Colours colours) {
         this.cex = cex;
-        this.paint = paint;
+        this.colours = colours;
     }
 
     /** The whole of a counterexample: its description, the failure, the steps, the state changes and the machine. */
-    public static List<String> lines(Counterexample cex, RecordedRun recording, Colours paint) {
-        CexText text = new CexText(cex, paint);
-        Wrap.words("", FailureSentence.of(cex)).forEach(line -> text.lines.add(paint.bad(line)));
+    public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
+        CexText text = new CexText(cex, colours);
+        Wrap.words("", FailureSentence.of(cex)).forEach(line -> text.lines.add(colours.bad(line)));
         // The title and the description of a new file only repeat its steps.
         if (!cex.isUntitled()) {
-            text.heading(cex.title());
+            text.addHeading(cex.title());
             cex.description().forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         }
         text.lines.add("");
-        text.failure(recording);
-        text.replayed(recording.divergence());
+        text.addStepsAndFailure(recording);
+        text.addReplayWarning(recording.divergence());
         if (!cex.why().isEmpty()) {
             text.lines.addAll(Wrap.words("why: ", cex.why()));
         }
-        text.heading("State changes by step");
+        text.addHeading("State changes by step");
         text.lines.addAll(Lanes.lines(recording));
         rationales(cex).forEach((rule, explanation) -> {
-            text.heading("The rule " + rule);
+            text.addHeading("The rule " + rule);
             explanation.forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
         });
         text.lines.add("");
-        about(cex).forEach(text::field);
+        about(cex).forEach(text::addField);
         return text.lines;
     }
 
     /** The steps of a failure, and what is wrong after the last. They follow its {@link FailureSentence}. */
     public static List<String> steps(Counterexample cex, RecordedRun recording) {
         CexText text = new CexText(cex, Colours.PLAIN);
-        text.failure(recording);
+        text.addStepsAndFailure(recording);
         return text.lines;
     }
 
-    private void failure(RecordedRun recording) {
+    private void addStepsAndFailure(RecordedRun recording) {
         Divergence divergence = cex.divergence();
         lines.addAll(StepsText.lines(cex, recording));
         lines.add("");
@@ -75,24 +90,31 @@ public final class CexText {
         List<String> broken = divergence.broken();
         if (!broken.isEmpty()) {
             String sentence = sentences.get(broken.get(0));
-            lines.addAll(hanging(step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
+            lines.addAll(wrapWithHangingIndent(step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
         }
         if (broken.size() > 1) {
-            lines.addAll(hanging("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
+            lines.addAll(wrapWithHangingIndent("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
         }
-        // The step's own line has a wrong result, and the first sentence an exception.
-        boolean hasThrown = CrashPlace.text(divergence) != null;
-        List<Difference> differences = divergence.differences().stream()
-                .skip(hasThrown ? 1 : 0)
-                .filter(difference -> !difference.isResult())
-                .toList();
+        List<Difference> differences = differencesToList(divergence);
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
                 .map(Difference::brief)
-                .forEach(d -> lines.addAll(hanging(describe(d))));
+                .forEach(difference -> lines.addAll(wrapWithHangingIndent(describe(difference))));
         if (differences.size() > DIFFERENCES_SHOWN) {
             lines.add("... " + Phrases.count(differences.size() - DIFFERENCES_SHOWN, "more difference"));
         }
+    }
+
+    /**
+     * The differences that a report lists below the steps. A wrong result is left out, since the line of the step shows
+     * it. So is an exception whose place is known, since the {@link FailureSentence} shows it.
+     */
+    public static List<Difference> differencesToList(Divergence divergence) {
+        boolean startsWithException = CrashPlace.text(divergence) != null;
+        return divergence.differences().stream()
+                .skip(startsWithException ? 1 : 0)
+                .filter(difference -> !difference.isResult())
+                .toList();
     }
 
     private static String describe(Difference difference) {
@@ -103,7 +125,8 @@ public final class CexText {
                         : "found " + difference.impl() + ", expected " + difference.spec());
     }
 
-    private static List<String> hanging(String text) {
+    /** Wraps a text, and indents all its lines but the first. */
+    private static List<String> wrapWithHangingIndent(String text) {
         List<String> wrapped = new ArrayList<>(Wrap.words("  ", text));
         wrapped.set(0, wrapped.get(0).strip());
         return wrapped;
@@ -129,33 +152,28 @@ public final class CexText {
     }
 
     /** The fields of {@link #about} that describe the size and the profile. */
-    public static Map<String, String> aboutMachine(String preset, Bounds b) {
+    public static Map<String, String> aboutMachine(String preset, Bounds bounds) {
         Map<String, String> fields = new LinkedHashMap<>();
-        fields.put(
-                "machine",
-                String.join(
-                                ", ",
-                                List.of(
-                                        Phrases.count(b.mms(), "address space") + " of "
-                                                + Phrases.count(b.vas(), "page"),
-                                        Phrases.count(b.pages(), "page frame"),
-                                        Phrases.count(b.slots(), "swap slot")
-                                                + (b.devices() == 1 ? "" : " in " + b.devices() + " swap devices"),
-                                        Phrases.count(b.granules(), "granule") + " per page",
-                                        Phrases.count(b.tags(), "tag value"),
-                                        Phrases.count(b.data(), "data value")))
-                        + file(b)
-                        + (b.cont() == 0 ? "" : ", contpte blocks of " + b.cont() + " PTEs") + " (preset "
-                        + preset + ")");
-        fields.put("profile", profile(b.profile()));
+        String devices = bounds.devices() == 1 ? "" : " in " + bounds.devices() + " swap devices";
+        String contpte = bounds.cont() == 0 ? "" : ", contpte blocks of " + bounds.cont() + " PTEs";
+        String sizes = String.join(
+                ", ",
+                Phrases.count(bounds.mms(), "address space") + " of " + Phrases.count(bounds.vas(), "page"),
+                Phrases.count(bounds.pages(), "page frame"),
+                Phrases.count(bounds.slots(), "swap slot") + devices,
+                Phrases.count(bounds.granules(), "granule") + " per page",
+                Phrases.count(bounds.tags(), "tag value"),
+                Phrases.count(bounds.data(), "data value"));
+        fields.put("machine", sizes + describeSharedFile(bounds) + contpte + " (preset " + preset + ")");
+        fields.put("profile", describeProfile(bounds.profile()));
         return fields;
     }
 
-    private static String file(Bounds b) {
-        return b.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(b.offsets(), "page");
+    private static String describeSharedFile(Bounds bounds) {
+        return bounds.offsets() == 0 ? "" : ", a shared file of " + Phrases.count(bounds.offsets(), "page");
     }
 
-    private static String profile(Profile profile) {
+    private static String describeProfile(Profile profile) {
         String save = switch (profile.save()) {
             case WRITEBACK -> "tags are saved at writeback";
             case UNMAP -> "tags are saved at unmap, per PTE";
@@ -172,7 +190,7 @@ public final class CexText {
         return save + ", freed slots " + freed + ", " + device + scrubbed + cpu;
     }
 
-    /** What each property says that a counterexample breaks, by its name. */
+    /** For each built-in invariant or monitor that the counterexample breaks, the sentence that states it, by name. */
     public static Map<String, String> sentences(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
@@ -189,23 +207,28 @@ public final class CexText {
         return rationales;
     }
 
-    private void replayed(@Nullable Divergence found) {
+    /**
+     * Warns if the replay, whose failure is {@code found}, has not failed at the step and in the way that the file
+     * says.
+     */
+    private void addReplayWarning(@Nullable Divergence found) {
         Divergence divergence = cex.divergence();
         if (found == null || found.step() != divergence.step() || found.failure() != divergence.failure()) {
             String now = found == null ? "the implementation matches the specification" : "it " + found.summary();
-            Wrap.words("", "On replay, " + now + ".").forEach(line -> lines.add(paint.bad(line)));
+            Wrap.words("", "On replay, " + now + ".").forEach(line -> lines.add(colours.bad(line)));
         }
     }
 
-    private void heading(String text) {
+    private void addHeading(String text) {
         lines.add("");
-        Wrap.words("", text).forEach(line -> lines.add(paint.strong(line)));
+        Wrap.words("", text).forEach(line -> lines.add(colours.strong(line)));
     }
 
-    private void field(String name, String value) {
-        lines.addAll(Wrap.words(pad(name, 10), value));
+    private void addField(String name, String value) {
+        lines.addAll(Wrap.words(pad(name, FIELD_NAME_WIDTH), value));
     }
 
+    /** Appends spaces up to this width. */
     static String pad(String text, int width) {
         return text + " ".repeat(Math.max(0, width - text.length()));
     }

@@ -13,7 +13,18 @@ import java.util.Locale;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The JSON report of a check. */
+/**
+ * The output of {@code check --json}: a {@link CheckReport} in the shape of the document. The components of this record
+ * and of the nested ones are the keys.
+ *
+ * @param because the last line of the text report
+ * @param limit the budget, in words
+ * @param inventory what each part of the check has covered
+ * @param blocks how often a contpte block has changed in each way
+ * @param races for each activity in progress, how often each operation ran meanwhile
+ * @param divergence the failure, or null if there is none
+ * @param timing all that varies between two runs with the same seed
+ */
 public record CheckJson(
         String command,
         String verdict,
@@ -66,12 +77,12 @@ public record CheckJson(
 
     private static Map<String, Map<String, Long>> races(RaceCoverage races) {
         Map<String, Map<String, Long>> rows = new LinkedHashMap<>();
-        for (int i = 0; i < InFlight.ALL.size(); i++) {
+        for (int activity = 0; activity < InFlight.ALL.size(); activity++) {
             Map<String, Long> row = new LinkedHashMap<>();
-            for (int j = 0; j < Ops.KINDS.size(); j++) {
-                row.put(Ops.KINDS.get(j).name(), races.taken(i, j));
+            for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
+                row.put(Ops.KINDS.get(operation).name(), races.taken(activity, operation));
             }
-            rows.put(InFlight.ALL.get(i).name(), row);
+            rows.put(InFlight.ALL.get(activity).name(), row);
         }
         return rows;
     }
@@ -82,6 +93,7 @@ public record CheckJson(
         }
     }
 
+    /** How often an operation has succeeded, has returned an error, and was rejected for each reason. */
     record OperationJson(String name, long taken, long failed, Map<String, Long> rejected) {
         static OperationJson of(OpKind kind, Coverage.Counts counts) {
             Map<String, Long> rejected = new LinkedHashMap<>();
@@ -97,6 +109,7 @@ public record CheckJson(
 
     record PresetTiming(double seconds, long stepsPerSecond) {}
 
+    /** See {@link Replayed}. */
     record ReplayedJson(
             int files,
             int held,

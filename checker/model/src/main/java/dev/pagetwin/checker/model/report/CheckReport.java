@@ -34,10 +34,23 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results and coverage of a random check. {@code limit} describes the budget,
- * {@code realSizes} the stress runs, {@code exhausted} the races that were all tried, and {@code suite} the other parts
- * of the implementation's suite, if the reference was checked. {@code core} has the searches of the cores.
- * {@code divergence} is the failure that ended the search, and {@code untested} lists gaps in patch coverage.
+ * The outcome of {@code pagetwin check}, which replays the committed counterexamples and then runs random tests. This
+ * record derives the verdict and lists what was not covered. {@link CheckText} and {@link CheckJson} format it.
+ *
+ * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
+ * of one subsystem, small enough to be searched exhaustively.
+ *
+ * @param design the name of the design that was checked
+ * @param limit the budget, in words
+ * @param replayed the results of the replayed counterexamples
+ * @param realSizes a line on the stress runs, which use machines of realistic size
+ * @param exhausted a line on the races of which every interleaving was tried
+ * @param suite a line on the further tests of the reference implementation; null if they did not run
+ * @param core the searches of the cores
+ * @param presets the steps and runs in each preset
+ * @param divergence the failure that has ended the search, or null
+ * @param nanos the elapsed time
+ * @param untested further gaps, such as changed lines of a patch that never ran
  */
 public record CheckReport(
         String design,
@@ -57,26 +70,26 @@ public record CheckReport(
         boolean interrupted,
         List<String> untested) {
     /** The maximum number of names in a message. */
-    private static final int NAMED = 8;
+    private static final int MAX_NAMES_IN_MESSAGE = 8;
 
-    /** The operations of each preset. A search asks for them before each extension. */
-    private static final Map<String, List<String>> ENABLED = new ConcurrentHashMap<>();
+    /** A cache for {@link #operationsOf}, which a running search calls often. */
+    private static final Map<String, List<String>> OPERATIONS_BY_PRESET = new ConcurrentHashMap<>();
 
     /** A shrunk failure and its file name. */
     public record Failure(String preset, String file, Counterexample counterexample) {}
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
-        return ModelVerdicts.judge(overall()).verdict();
+        return ModelVerdicts.judge(overallEvidence()).verdict();
     }
 
-    /** The check as one observation. */
-    private ModelEvidence overall() {
+    /** What decides the verdict: a failure, else a core that has not passed, else the gaps in coverage, if any. */
+    private ModelEvidence overallEvidence() {
         if (hasFailed()) {
-            return new Diverged(design, diverges());
+            return new Diverged(design, describeFailure());
         }
         CoreSearch unpassed = core.unpassed();
-        return unpassed == null ? gaps() : unpassed;
+        return unpassed == null ? coverageGaps() : unpassed;
     }
 
     private boolean hasFailed() {
@@ -95,7 +108,7 @@ public record CheckReport(
 
     /** The reason for the verdict. */
     public String conclusion() {
-        return verdict() == Verdict.PASS ? passMessage() : overall().message();
+        return verdict() == Verdict.PASS ? passMessage() : overallEvidence().message();
     }
 
     private String passMessage() {
@@ -134,7 +147,7 @@ public record CheckReport(
         return parts;
     }
 
-    private String diverges() {
+    private String describeFailure() {
         List<String> reasons = new ArrayList<>();
         if (divergence != null) {
             Counterexample cex = divergence.counterexample();
@@ -143,12 +156,12 @@ public record CheckReport(
                     + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
         if (!replayed.findings().isEmpty()) {
-            int lost = replayed.findings().size();
+            int count = replayed.findings().size();
             reasons.add(
                     replayed.onTarget()
-                            ? design + " fails " + Phrases.count(lost, "replayed counterexample")
-                            : Phrases.count(lost, "counterexample")
-                                    + (lost == 1 ? " does not reproduce" : " do not reproduce"));
+                            ? design + " fails " + Phrases.count(count, "replayed counterexample")
+                            : Phrases.count(count, "counterexample")
+                                    + (count == 1 ? " does not reproduce" : " do not reproduce"));
         }
 
         if (interrupted) {
@@ -157,7 +170,8 @@ public record CheckReport(
         return String.join("; ", reasons);
     }
 
-    private Gaps gaps() {
+    /** The reasons why a check without a failure is no pass. The list is empty for a pass. */
+    private Gaps coverageGaps() {
         if (interrupted) {
             return new Gaps(
                     "coverage",
@@ -167,16 +181,17 @@ public record CheckReport(
         List<String> reasons = new ArrayList<>(untested);
         List<String> never = neverReached();
         if (!never.isEmpty()) {
-            reasons.add("not covered within the budget: " + Phrases.first(NAMED, never));
+            reasons.add("not covered within the budget: " + Phrases.first(MAX_NAMES_IN_MESSAGE, never));
         }
         if (!replayed.uncaught().isEmpty()) {
-            reasons.add("bugs without a counterexample: " + Phrases.first(NAMED, replayed.uncaught()));
+            reasons.add("bugs without a counterexample: " + Phrases.first(MAX_NAMES_IN_MESSAGE, replayed.uncaught()));
         }
         return new Gaps("coverage", reasons);
     }
 
     /**
-     * Enabled operations that never ran and, if all presets were checked, properties whose precondition never held.
+     * What the check had to reach and did not: enabled operations, the design's {@code @Sometimes} conditions and, if
+     * all presets have run, the preconditions of properties.
      */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverReached(presets, coverage, replayed.onTarget()));
@@ -186,42 +201,50 @@ public record CheckReport(
     }
 
     /**
-     * The same for a search that is still running.
+     * Like {@link #neverReached()} without the conditions, for a search that is still running.
      *
-     * @param ofDesign whether to leave out what a design's choices can make unreachable
+     * @param ofDesign whether a chosen design is checked, whose choices may make some operations unreachable
      */
     public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean allPresets = presets.stream()
+        boolean ranAllPresets = presets.stream()
                 .map(PresetRow::preset)
                 .collect(Collectors.toSet())
                 .containsAll(Presets.forRandomTests().stream().map(Preset::name).toList());
-        Set<String> leftIn = allPresets ? Set.of() : leftIn(presets);
-        Stream<String> operations = Ops.KINDS.stream().map(OpKind::name).filter(name -> {
-            Coverage.Counts counts = coverage.operations().getOrDefault(name, new Coverage.Counts());
-            return (allPresets || leftIn.contains(name)) && counts.taken() + counts.failed() == 0;
-        });
+        Set<String> enabled = ranAllPresets ? Set.of() : enabledOperations(presets);
+        List<String> neverRan = Ops.KINDS.stream()
+                .map(OpKind::name)
+                .filter(name -> (ranAllPresets || enabled.contains(name)) && !hasRun(name, coverage))
+                .toList();
         if (ofDesign) {
-            // Only tiny and generated presets are known to reach every operation that they enable.
-            List<PresetRow> tiny = presets.stream()
-                    .filter(row -> row.preset().startsWith("tiny-")
-                            || !Features.in(row.preset()).isEmpty())
-                    .toList();
-            Set<String> required = leftIn(tiny.isEmpty() ? presets : tiny);
-            return operations
+            List<PresetRow> reliable = presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
+            Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
+            return neverRan.stream()
                     .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
                     .toList();
         }
-        return allPresets ? Stream.concat(operations, neverMet(coverage)).toList() : operations.toList();
+        return ranAllPresets ? Stream.concat(neverRan.stream(), neverMet(coverage)).toList() : neverRan;
+    }
+
+    /** Whether an operation has run at least once, with success or with an error. A rejection does not count. */
+    private static boolean hasRun(String operation, Coverage coverage) {
+        Coverage.Counts counts = coverage.operations().getOrDefault(operation, new Coverage.Counts());
+        return counts.taken() + counts.failed() > 0;
+    }
+
+    /** Only tiny presets and those generated from features are known to reach every operation that they enable. */
+    private static boolean reachesAllItsOperations(PresetRow row) {
+        return row.preset().startsWith("tiny-") || !Features.in(row.preset()).isEmpty();
     }
 
     /** The operations that never ran, and that the design's choices or its presets may have made impossible. */
     List<String> neverPossible() {
-        return replayed.onTarget()
-                ? neverReached(presets, coverage, /* ofDesign= */ false).stream()
-                        .filter(name -> coverage.operations().containsKey(name)
-                                && !neverReached().contains(name))
-                        .toList()
-                : List.of();
+        if (!replayed.onTarget()) {
+            return List.of();
+        }
+        List<String> required = neverReached();
+        return neverReached(presets, coverage, /* ofDesign= */ false).stream()
+                .filter(name -> coverage.operations().containsKey(name) && !required.contains(name))
+                .toList();
     }
 
     /** The properties whose precondition was never met, in catalogue order. */
@@ -235,7 +258,7 @@ public record CheckReport(
     }
 
     /** The operations that the presets enable. */
-    private static Set<String> leftIn(List<PresetRow> presets) {
+    private static Set<String> enabledOperations(List<PresetRow> presets) {
         Set<String> kinds = new HashSet<>();
         presets.forEach(row -> kinds.addAll(operationsOf(row.preset())));
         return kinds;
@@ -243,10 +266,10 @@ public record CheckReport(
 
     /** The names of the operations that a preset enables; none if its name is unknown. */
     public static List<String> operationsOf(String preset) {
-        return ENABLED.computeIfAbsent(preset, CheckReport::enabledIn);
+        return OPERATIONS_BY_PRESET.computeIfAbsent(preset, CheckReport::lookUpOperations);
     }
 
-    private static List<String> enabledIn(String name) {
+    private static List<String> lookUpOperations(String name) {
         Preset preset = Presets.named(name);
         return preset == null ? List.of() : preset.operations();
     }
@@ -262,6 +285,7 @@ public record CheckReport(
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }
 
+    /** How often the precondition of a property was met. */
     long preconditions(String property) {
         Map<String, Long> preconditions = coverage.preconditions();
         return preconditions.getOrDefault(property, 0L);
@@ -278,7 +302,7 @@ public record CheckReport(
 
         core.searches().forEach(search -> tests.add(ModelVerdicts.judge(search)));
         if (divergence == null) {
-            tests.add(ModelVerdicts.judge(gaps()));
+            tests.add(ModelVerdicts.judge(coverageGaps()));
         }
         return tests;
     }

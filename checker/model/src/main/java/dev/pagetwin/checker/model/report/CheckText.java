@@ -14,8 +14,14 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The text report of a check. */
+/**
+ * Formats a {@link CheckReport} for the terminal: the few lines above the verdict, and the tables that
+ * {@code --verbose} adds. A column whose heading begins with {@code >} is aligned to the right.
+ */
 public final class CheckText {
+    /** A longer list of operations is cut short. */
+    private static final int OPERATIONS_NAMED = 3;
+
     private final CheckReport report;
     private final List<String> lines = new ArrayList<>();
 
@@ -23,9 +29,9 @@ public final class CheckText {
         this.report = report;
     }
 
-    /** What the report itself tells of the scope. A failure has only what was tested before it. */
+    /** The lines that say what was tested and what was not. After a failure they say only what was tested before it. */
     public static Scope scope(CheckReport report) {
-        Scope scope = new Scope(tested(report));
+        Scope scope = new Scope(describeTested(report));
         if (report.divergence() != null) {
             return scope;
         }
@@ -37,12 +43,12 @@ public final class CheckText {
         }
         scope.add(Heading.NOT_TESTED, Scope.LINUX);
         if (!report.neverPossible().isEmpty()) {
-            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(3, report.neverPossible()));
+            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, report.neverPossible()));
         }
         return scope;
     }
 
-    private static String tested(CheckReport report) {
+    private static String describeTested(CheckReport report) {
         Replayed replayed = report.replayed();
         List<String> parts = new ArrayList<>();
         if (report.coverage().steps() > 0) {
@@ -63,12 +69,12 @@ public final class CheckText {
     /** The coverage tables and the inventory, for --verbose. */
     public static List<String> details(CheckReport report) {
         CheckText text = new CheckText(report);
-        text.presets();
+        text.addPresets();
         if (report.divergence() == null) {
-            text.operations();
-            text.properties();
-            text.blocks();
-            text.races();
+            text.addOperations();
+            text.addProperties();
+            text.addContpteBlocks();
+            text.addRaces();
             List<String> never = report.neverReached();
             text.addSection("never reached", never);
             List<String> unmet = report.neverMet();
@@ -83,15 +89,15 @@ public final class CheckText {
         return text.lines;
     }
 
-    private void presets() {
+    private void addPresets() {
         Table table = new Table("preset", ">steps", ">runs", ">steps/s");
         report.presets().stream()
                 .filter(row -> row.runs() > 0)
                 .forEach(row -> table.row(row.preset(), row.steps(), row.runs(), row.perSecond()));
-        add(table);
+        addTable(table);
     }
 
-    private void operations() {
+    private void addOperations() {
         Table table = new Table("operation", ">taken", ">failed", ">rejected", ">for reasons");
         for (OpKind kind : Ops.KINDS) {
             Coverage.Counts counts = report.counts(kind.name());
@@ -102,16 +108,16 @@ public final class CheckText {
                     counts.rejections(),
                     counts.rejected().size());
         }
-        add(table);
+        addTable(table);
     }
 
-    private void properties() {
+    private void addProperties() {
         Table table = new Table("property", ">precondition met");
         CheckReport.properties().forEach(name -> table.row(name, report.preconditions(name)));
-        add(table);
+        addTable(table);
     }
 
-    private void blocks() {
+    private void addContpteBlocks() {
         if (report.coverage().blocks().isEmpty()) {
             return;
         }
@@ -119,10 +125,10 @@ public final class CheckText {
         for (BlockChange change : BlockChange.values()) {
             table.row(change.text(), report.coverage().blocks().getOrDefault(change, 0L));
         }
-        add(table);
+        addTable(table);
     }
 
-    private void races() {
+    private void addRaces() {
         RaceCoverage races = report.coverage().races();
         lines.addAll(
                 Wrap.words("races  ", races.reached() + " of " + races.possible() + " possible races were reached"));
@@ -133,7 +139,7 @@ public final class CheckText {
         lines.addAll(Wrap.words(heading + "  ", items.isEmpty() ? "none" : String.join(", ", items)));
     }
 
-    private void add(Table table) {
+    private void addTable(Table table) {
         lines.addAll(table.lines(Colours.PLAIN));
         lines.add("");
     }

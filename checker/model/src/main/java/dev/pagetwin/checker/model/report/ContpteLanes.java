@@ -12,10 +12,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Describes what contpte adds to a run, and the specification's state lacks: {@code PTE_CONT} and TLB flushes. */
+/**
+ * Supplies {@link Lanes} with two things that matter for contpte and that the specification's state lacks: the
+ * {@code PTE_CONT} bits of each block of PTEs, and the TLB flushes of each step. Both come from the implementation.
+ */
 final class ContpteLanes {
 
-    private static final int NAMED = 4;
+    /** A longer list of addresses is cut short. */
+    private static final int MAX_NAMED = 4;
 
     private ContpteLanes() {}
 
@@ -23,37 +27,46 @@ final class ContpteLanes {
     static Map<LaneKind.Key, String> blocks(RecordedRun.Frame frame) {
         Bounds bounds = frame.spec().machine().bounds();
         Map<LaneKind.Key, String> blocks = new LinkedHashMap<>();
+        if (bounds.cont() <= 1) {
+            return blocks;
+        }
         for (MmId mm : bounds.mmIds()) {
-            for (int first = 0; bounds.cont() > 1 && first < bounds.vas(); first += bounds.cont()) {
+            for (int first = 0; first < bounds.vas(); first += bounds.cont()) {
                 List<Va> block = bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.cont()));
                 Va start = block.get(0);
                 Va end = block.get(block.size() - 1);
-                blocks.put(LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end), contBits(frame, mm, block));
+                blocks.put(LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end), describeContBits(frame, mm, block));
             }
         }
         return blocks;
     }
 
-    private static String contBits(RecordedRun.Frame frame, MmId mm, List<Va> block) {
+    private static String describeContBits(RecordedRun.Frame frame, MmId mm, List<Va> block) {
         List<String> with = new ArrayList<>();
         List<String> without = new ArrayList<>();
         for (Va va : block) {
             long pte = frame.implOnly().words().getOrDefault(mm + " " + va, PteCodec.NONE);
             (PteCodec.isCont(pte) ? with : without).add(va.symbol());
         }
-        if (with.isEmpty() || without.isEmpty()) {
-            return with.isEmpty() ? "no PTE_CONT" : "PTE_CONT";
+        if (with.isEmpty()) {
+            return "no PTE_CONT";
+        }
+        if (without.isEmpty()) {
+            return "PTE_CONT";
         }
         return with.size() <= without.size()
-                ? "PTE_CONT only in " + Phrases.first(NAMED, with)
-                : "PTE_CONT except in " + Phrases.first(NAMED, without);
+                ? "PTE_CONT only in " + Phrases.first(MAX_NAMED, with)
+                : "PTE_CONT except in " + Phrases.first(MAX_NAMED, without);
     }
 
     /** The timeline of the flushes by core mm and the design; none on a machine without contpte. */
     static List<Lane> flushes(RecordedRun recording) {
         Bounds bounds = recording.frames().get(0).spec().machine().bounds();
+        if (bounds.cont() <= 1) {
+            return List.of();
+        }
         List<Lane.Change> changes = new ArrayList<>();
-        for (int step = recording.firstStep() + 1; bounds.cont() > 1 && step <= recording.lastStep(); step++) {
+        for (int step = recording.firstStep() + 1; step <= recording.lastStep(); step++) {
             List<String> ranges = new ArrayList<>();
             for (HardwareEvent event : recording.after(step).events()) {
                 if (event instanceof HardwareEvent.Flushed flush) {
@@ -65,12 +78,13 @@ final class ContpteLanes {
                 changes.add(new Lane.Change(
                         step,
                         List.of(new Lane.Attribute("no flush", null)),
-                        List.of(new Lane.Attribute("flush " + Phrases.first(NAMED, ranges), null))));
+                        List.of(new Lane.Attribute("flush " + Phrases.first(MAX_NAMED, ranges), null))));
             }
         }
         return changes.isEmpty() ? List.of() : List.of(new Lane(LaneKind.TLB, "TLB", List.of(), changes));
     }
 
+    /** A range of addresses, such as {@code A v0-v3}. */
     private static String range(MmId mm, Va first, Va last) {
         return mm + " " + first + (first.equals(last) ? "" : "-" + last);
     }

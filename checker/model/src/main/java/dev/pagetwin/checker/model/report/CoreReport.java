@@ -5,10 +5,10 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The searches of the cores within a check.
+ * The exhaustive searches of the cores within a check. A core is a cut-down specification of one subsystem.
  *
  * @param summary says what has passed, or why nothing was searched
- * @param searches only the last one can have failed or be incomplete
+ * @param searches the searches in their order; only the last one can have failed or be incomplete
  */
 public record CoreReport(String summary, List<CoreSearch> searches) {
     /** A check to which the core does not matter, such as that of a design. */

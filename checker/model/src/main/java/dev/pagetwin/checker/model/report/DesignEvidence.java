@@ -20,41 +20,59 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * What the recorded calls of a user's design show about a failure. Each line states a fact and its place in the source.
- * None claims that the bug is there: the fix for a leak, for one, is seldom at the write.
+ * Points to the lines of a user's design that have to do with a failure, such as "last write to p0: MyTags.java:31,
+ * writeTags(), in step 7". {@link FailureAdvice} prints them above the steps.
+ *
+ * <p>The material is the recorded calls. A <em>hook</em> is a method of the design that the kernel calls. A
+ * <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags. Four things are
+ * looked for:
+ *
+ * <ol>
+ *   <li>if a dirty bit is lost, the first write after the racing access of another CPU;
+ *   <li>if a monitor (a rule about the order of hardware events) is broken, the service call that breaks it;
+ *   <li>the last write to a page or PTE that differs from the specification's;
+ *   <li>the last write of a leaked field of the design, or else the last writes of any of its fields.
+ * </ol>
+ *
+ * <p>Each line states a fact. None claims that the bug is there: the fix for a leak, for one, is seldom at the write.
  */
 final class DesignEvidence {
+    /** The names of the services that write tags. The next two sets have those that write PTEs and page flags. */
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
+
     private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
-    /** The steps below the evidence list all writes. */
+    /** More are not needed here, since the steps that follow in the report list all writes. */
     private static final int FIELD_WRITES_SHOWN = 3;
 
-    /** Each of these costs a run of the monitor on the events before it. */
+    /** Limits the search for the call that breaks a monitor, which runs the monitor again for each call. */
     private static final int MAX_CALLS_JUDGED = 2_000;
 
-    /** A call of a hook, and its step. The steps of the progress check follow the last. */
-    private record Hook(int step, TracedCall call) {}
+    /**
+     * A call of a hook, and the number of its step. The steps of the progress check get the numbers after the failing
+     * step.
+     */
+    private record HookCall(int step, TracedCall call) {}
 
     private final Divergence failure;
     private final RecordedRun recording;
     private final DesignProbe probe;
 
-    /** The last call comes first. */
-    private final List<Hook> hooks = new ArrayList<>();
+    /** All recorded calls of hooks, the latest first. */
+    private final List<HookCall> hooks = new ArrayList<>();
 
     DesignEvidence(Divergence failure, RecordedRun recording, DesignProbe probe) {
         this.failure = failure;
         this.recording = recording;
         this.probe = probe;
         new TreeMap<>(recording.calls())
-                .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new Hook(step, call))));
+                .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
         int step = failure.step();
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
             step++;
             for (TracedCall call : later.calls().hooks()) {
-                hooks.add(new Hook(step, call));
+                hooks.add(new HookCall(step, call));
             }
         }
         Collections.reverse(hooks);
@@ -63,38 +81,41 @@ final class DesignEvidence {
     /** The lines of a report; none if the design has written nothing that the failure is about. */
     List<String> lines() {
         List<String> lines = new ArrayList<>();
-        writeAfterRace().ifPresent(lines::add);
-        brokenMonitor().ifPresent(lines::add);
-        writeOfWrongObject().ifPresent(lines::add);
-        writeOfLeakedField().ifPresentOrElse(lines::add, () -> lines.addAll(lastFieldWrites()));
+        findWriteAfterRace().ifPresent(lines::add);
+        findCallThatBreaksMonitor().ifPresent(lines::add);
+        findWriteToWrongObject().ifPresent(lines::add);
+        findWriteOfLeakedField().ifPresentOrElse(lines::add, () -> lines.addAll(lastFieldWrites()));
         return lines;
     }
 
-    private Optional<String> writeAfterRace() {
+    /** For a lost dirty bit, the design's first write after the other CPU has accessed the page. */
+    private Optional<String> findWriteAfterRace() {
         if (!failure.broken().contains(MmuRule.NO_LOST_DIRTY_BIT.title())) {
             return Optional.empty();
         }
-        return ofFailingStep().stream()
+        return hooksOfFailingStep().stream()
                 .flatMap(hook -> hook.call.services().stream().dropWhile(service -> !service.isOfOtherCpu()))
                 .filter(service -> service.byUser() && isWrite(service))
                 .findFirst()
                 .map(write -> "first write after the racing access: " + placeAndName(write));
     }
 
-    /** The service call of the failing step from which on its events break a monitor. */
-    private Optional<String> brokenMonitor() {
+    /** The service call of the failing step before which a monitor holds, and after which it is broken. */
+    private Optional<String> findCallThatBreaksMonitor() {
         Monitor monitor = Monitors.ALL.stream()
                 .filter(candidate -> failure.broken().contains(candidate.name()))
                 .findFirst()
                 .orElse(null);
-        if (monitor == null || recording.firstStep() >= failure.step() || recording.lastStep() != failure.step()) {
+        boolean hasStatesAroundFailure = recording.firstStep() < failure.step() && recording.lastStep() == failure.step();
+        if (monitor == null || !hasStatesAroundFailure) {
             return Optional.empty();
         }
         int judged = 0;
-        for (Hook hook : ofFailingStep()) {
+        for (HookCall hook : hooksOfFailingStep()) {
             List<TracedCall> services = hook.call.services();
             for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
                 TracedCall service = services.get(i);
+                // A call knows only the total of events so far, so the first of a hook is judged by its kind.
                 boolean loggedAnEvent = i == 0
                         ? isWrite(service)
                         : service.events() > services.get(i - 1).events();
@@ -110,13 +131,16 @@ final class DesignEvidence {
         return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
     }
 
-    /** Judges the failing step as if it had ended after so many of its own events. */
+    /** Runs the monitor on the failing step as if the step had ended after {@code ownEvents} of its own events. */
     private boolean isBroken(Monitor monitor, int ownEvents) {
         List<HardwareEvent> events = new ArrayList<>();
         int own = 0;
         for (HardwareEvent event : recording.after(failure.step()).events()) {
-            if (!isLogged(event) || ++own <= ownEvents) {
+            if (!isOwnEvent(event)) {
                 events.add(event);
+            } else if (own < ownEvents) {
+                events.add(event);
+                own++;
             }
         }
         Checks checks = new Checks();
@@ -124,8 +148,10 @@ final class DesignEvidence {
         return !checks.broken().isEmpty();
     }
 
-    /** The other events are those of another CPU, and the state that the step has left. */
-    private static boolean isLogged(HardwareEvent event) {
+    /**
+     * Whether the step's own code has caused the event. The others come from another CPU, or describe the final state.
+     */
+    private static boolean isOwnEvent(HardwareEvent event) {
         return !(event instanceof HardwareEvent.Marked
                 || event instanceof HardwareEvent.Held
                 || event instanceof HardwareEvent.ReadLockless
@@ -134,11 +160,13 @@ final class DesignEvidence {
     }
 
     /** The last write of a field that the failure names as leaked, such as {@code saved[3]}. */
-    private Optional<String> writeOfLeakedField() {
-        for (Hook hook : hooks) {
+    private Optional<String> findWriteOfLeakedField() {
+        for (HookCall hook : hooks) {
             for (FieldChange change : hook.call.changes()) {
                 String field = change.field();
-                if (failure.differences().stream().anyMatch(leak -> leak.place().isLeak() && names(leak.impl(), field))) {
+                boolean hasLeaked = failure.differences().stream()
+                        .anyMatch(leak -> leak.place().isLeak() && mentions(leak.impl(), field));
+                if (hasLeaked) {
                     return Optional.of(
                             "last write of the leaked " + field + ": " + placeOf(hook, change) + ", " + when(hook));
                 }
@@ -147,7 +175,8 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    private static boolean names(String text, String field) {
+    /** Whether a design's own description of a leak has this field, and not just a longer path that contains it. */
+    private static boolean mentions(String text, String field) {
         return Pattern.compile("(?<![\\w.])" + Pattern.quote(field) + "(?![\\w\\[])")
                 .matcher(text)
                 .find();
@@ -158,11 +187,13 @@ final class DesignEvidence {
         return failure.differences().stream().anyMatch(difference -> difference.place().isLeak());
     }
 
-    /** The failing step's last write to a wrong page or PTE: the first in the list of differences that it wrote. */
-    private Optional<String> writeOfWrongObject() {
-        List<Hook> failing = ofFailingStep();
+    /**
+     * Takes the first page or PTE among the differences that the failing step has written, and finds its last write.
+     */
+    private Optional<String> findWriteToWrongObject() {
+        List<HookCall> failing = hooksOfFailingStep();
         for (Difference difference : failure.differences()) {
-            for (Hook hook : failing) {
+            for (HookCall hook : failing) {
                 List<TracedCall> services = hook.call.services();
                 for (int i = services.size() - 1; i >= 0; i--) {
                     TracedCall service = services.get(i);
@@ -212,7 +243,7 @@ final class DesignEvidence {
      * wrong.
      */
     private List<String> lastFieldWrites() {
-        for (Hook hook : hooks) {
+        for (HookCall hook : hooks) {
             if (!hook.call.changes().isEmpty() && (hook.step >= failure.step() || isGivenWrongSlot(hook))) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
@@ -224,15 +255,16 @@ final class DesignEvidence {
         return List.of();
     }
 
-    private boolean isGivenWrongSlot(Hook hook) {
+    /** Whether the hook was called for a swap slot that differs from the specification's. */
+    private boolean isGivenWrongSlot(HookCall hook) {
         Set<String> arguments = hook.call.operands().symbols();
         return failure.differences().stream()
                 .map(Difference::place)
                 .anyMatch(place -> place.isInSlot() && arguments.containsAll(place.symbols()));
     }
 
-    /** The line that has made a change, or its hook if several lines can have. */
-    private String placeOf(Hook hook, FieldChange change) {
+    /** The source line that has made a change. If several lines could have, names the hook instead. */
+    private String placeOf(HookCall hook, FieldChange change) {
         String line = probe.findLineOfChange(hook.call.name(), change);
         if (line != null) {
             return line;
@@ -245,11 +277,12 @@ final class DesignEvidence {
         return service.place() + ", " + service.name() + "()";
     }
 
-    private String when(Hook hook) {
+    private String when(HookCall hook) {
         return hook.step > failure.step() ? "at teardown" : "in step " + hook.step;
     }
 
-    private List<Hook> ofFailingStep() {
+    /** The calls of the failing step and of the progress check after it, the latest first. */
+    private List<HookCall> hooksOfFailingStep() {
         return hooks.stream().filter(hook -> hook.step >= failure.step()).toList();
     }
 }

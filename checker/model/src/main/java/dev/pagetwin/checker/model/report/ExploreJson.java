@@ -12,7 +12,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** An exhaustive search as one JSON document. */
+/**
+ * The output of {@code explore --json}: an {@link ExploreReport} in the shape of the document. The components of this
+ * record and of the nested ones are the keys.
+ *
+ * @param because the last line of the text report
+ * @param subject what was explored
+ * @param left the presets that were not explored because of an interrupt
+ * @param divergence the failure, or null if there is none
+ * @param file the file of that failure, or null
+ * @param timing all that varies between two runs
+ */
 record ExploreJson(
         String command,
         String verdict,
@@ -47,8 +57,26 @@ record ExploreJson(
                 Timing.of(report.rows()));
     }
 
+    /**
+     * The check for deadlocks and leaks.
+     *
+     * @param busyStates the states from which it was tested that the calls in progress can finish
+     * @param idleStates the states from which it was tested that teardown frees all memory
+     * @param undecided the states in which the check gave up
+     */
     record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
 
+    /**
+     * The search of one preset; see {@link ExplorationResult}.
+     *
+     * @param together the states in which the preset's features meet on one page; null if it combines no features
+     * @param levels the number of new states at each depth
+     * @param stuck the states in which no operation changes anything
+     * @param otherDisagreements the failures of another kind than the one that was searched for
+     * @param collisionOdds the probability that a hash collision has hidden a state
+     * @param limit the limit that has ended the search early, or null
+     * @param taken how often each operation ran
+     */
     record PresetJson(
             String name,
             boolean exhausted,

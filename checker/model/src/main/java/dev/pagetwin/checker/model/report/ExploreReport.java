@@ -25,9 +25,20 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of an exhaustive search. If {@code strict}, every enabled operation must run. {@code found} is a
- * shortest counterexample, {@code left} lists presets lost to an interrupt, and {@code untested} lists gaps in
- * coverage.
+ * The outcome of {@code pagetwin explore}, which visits every reachable state of some presets. A preset is a machine
+ * size with a set of enabled operations.
+ *
+ * <p>This record derives the verdict. A search without a failure passes only if it has no <em>gaps</em>: it has met no
+ * limit, and has reached all that its preset is meant to test; see {@link #gaps}. {@link ExploreText},
+ * {@link ExploreJson} and {@link ExploreTable} format the report.
+ *
+ * @param subject what was explored, in words
+ * @param strict whether it is a gap if an enabled operation never runs
+ * @param rows the search of each preset, in order; only the last one can have failed
+ * @param found a shortest counterexample, or null
+ * @param file the file of that counterexample, or null
+ * @param left the presets that were not explored because of an interrupt
+ * @param untested further gaps, which concern no single preset
  */
 public record ExploreReport(
         String subject,
@@ -39,11 +50,11 @@ public record ExploreReport(
         List<String> left,
         List<String> untested) {
 
-    /** The name of the result for the design's conditions that no state meets. */
+    /** The name of the test result that lists the design's {@code @Sometimes} conditions which no state meets. */
     public static final String SOMETIMES = "sometimes";
 
-    /** The last line names at most this many limits; the results of the tests have all. */
-    private static final int NAMED_LIMITS = 3;
+    /** The last line gives at most this many reasons for an inconclusive verdict. {@link #tests()} has them all. */
+    private static final int MAX_REASONS = 3;
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
@@ -54,36 +65,36 @@ public record ExploreReport(
         return rows.stream().anyMatch(row -> row.failing() != null);
     }
 
-    /** Operations that the preset enables but that are unreachable. */
-    private List<String> claimed(ExplorationResult row) {
+    /** For a strict search that has visited all states and passed, the enabled operations that never ran. */
+    private List<String> enabledButNeverRun(ExplorationResult row) {
         return strict && row.isExhausted() && row.failing() == null ? row.operationsNeverTaken() : List.of();
     }
 
     /** The design's own conditions that hold in no state. Only a complete search can show that. */
     private List<String> unreachableConditions() {
         boolean complete = left.isEmpty() && rows.stream().allMatch(ExplorationResult::isExhausted);
-        return complete ? inAll(ExplorationResult::conditionsNeverMet) : List.of();
+        return complete ? commonToAllPresets(ExplorationResult::conditionsNeverMet) : List.of();
     }
 
-    private String unreachable() {
+    private String describeUnreachableConditions() {
         return "no state of " + Phrases.count(rows.size(), "preset") + " meets @Sometimes "
                 + String.join(", ", unreachableConditions());
     }
 
-    /** The {@link #notes}, and one for each broken monitor that only asks for review. */
+    /** The {@link #notes}, and one for each monitor in {@link #forReview}. */
     public List<String> allNotes() {
         return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
                 .toList();
     }
 
-    /** The names of the broken monitors that only ask for review. */
+    /** The names of the broken monitors that do not fail a run, but ask a person to review the design. */
     public List<String> forReview() {
         return rows.stream().flatMap(row -> row.forReview().stream()).distinct().toList();
     }
 
     /** The enabled operations that ran in no preset. */
     public List<String> neverRan() {
-        return neverReached(ExplorationResult::taken);
+        return namesNeverCounted(ExplorationResult::taken);
     }
 
     /** The trace of a violation in the specification itself, which has no counterexample file. */
@@ -138,19 +149,19 @@ public record ExploreReport(
             return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
                     + ", no divergence, deadlock or leak";
         }
-        return hasFailed() ? diverges() : firstLimits();
+        return hasFailed() ? describeFailure() : summariseInconclusive();
     }
 
-    private String diverges() {
+    private String describeFailure() {
         ExplorationResult last = rows.get(rows.size() - 1);
         List<?> ops = found == null ? last.failing() : found.steps();
         String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
         String where = last.question().preset().name() + " in " + steps;
-        Counterexample cex = found;
-        return where + (cex == null ? "" : ", " + cex.divergence().brief()) + (file == null ? "" : "; see " + file);
+        String breaks = found == null ? "" : ", " + found.divergence().brief();
+        return where + breaks + (file == null ? "" : "; see " + file);
     }
 
-    private static String limit(ExplorationResult row) {
+    private static String describeLimit(ExplorationResult row) {
         String reason = row.outcome().reason();
         return reason == null
                 ? "the depth of " + row.question().depth() + " steps was reached"
@@ -170,14 +181,14 @@ public record ExploreReport(
     /** Enabled operations, property preconditions and races that no preset reached. */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverRan());
-        never.addAll(inAll(ExplorationResult::preconditionsNeverMet));
-        never.addAll(inAll(ExplorationResult::racesNeverReached));
+        never.addAll(commonToAllPresets(ExplorationResult::preconditionsNeverMet));
+        never.addAll(commonToAllPresets(ExplorationResult::racesNeverReached));
         return never;
     }
 
     /** Reasons for rejecting an operation that no preset reached. */
     public List<String> rejectionsNeverGiven() {
-        return neverReached(ExplorationResult::rejections);
+        return namesNeverCounted(ExplorationResult::rejections);
     }
 
     /** The number of possible reasons for rejecting an operation. */
@@ -185,18 +196,20 @@ public record ExploreReport(
         return sum(ExplorationResult::rejections).size();
     }
 
-    private List<String> neverReached(Function<ExplorationResult, Map<String, Long>> counts) {
+    /** The names whose count is 0 in every preset. */
+    private List<String> namesNeverCounted(Function<ExplorationResult, Map<String, Long>> counts) {
         return ExplorationResult.withoutCount(sum(counts));
     }
 
+    /** Adds up the counts of all presets, by name. */
     private Map<String, Long> sum(Function<ExplorationResult, Map<String, Long>> counts) {
         Map<String, Long> sum = new TreeMap<>();
-        rows.forEach(row -> counts.apply(row).forEach((name, n) -> sum.merge(name, n, Long::sum)));
+        rows.forEach(row -> counts.apply(row).forEach((name, count) -> sum.merge(name, count, Long::sum)));
         return sum;
     }
 
     /** The names common to all presets. */
-    private List<String> inAll(Function<ExplorationResult, List<String>> names) {
+    private List<String> commonToAllPresets(Function<ExplorationResult, List<String>> names) {
         List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
         rows.forEach(row -> common.retainAll(names.apply(row)));
         return common;
@@ -212,19 +225,20 @@ public record ExploreReport(
         return sum(ExplorationResult::coverageCounts);
     }
 
-    static long perSecond(long n, ExplorationResult row) {
-        return row.nanos() == 0 ? 0 : Math.round(n * 1e9 / row.nanos());
+    /** The rate of something that has happened {@code count} times in the search of a preset. */
+    static long perSecond(long count, ExplorationResult row) {
+        return row.nanos() == 0 ? 0 : Math.round(count * 1e9 / row.nanos());
     }
 
-    private String firstLimits() {
-        List<String> limits = limits();
-        return limits.size() <= NAMED_LIMITS
-                ? String.join("; ", limits)
-                : String.join("; ", limits.subList(0, NAMED_LIMITS)) + "; and " + (limits.size() - NAMED_LIMITS)
-                        + " more";
+    private String summariseInconclusive() {
+        List<String> reasons = inconclusiveMessages();
+        if (reasons.size() <= MAX_REASONS) {
+            return String.join("; ", reasons);
+        }
+        return String.join("; ", reasons.subList(0, MAX_REASONS)) + "; and " + (reasons.size() - MAX_REASONS) + " more";
     }
 
-    private List<String> limits() {
+    private List<String> inconclusiveMessages() {
         return tests().stream()
                 .filter(TestResult::isInconclusive)
                 .map(TestResult::message)
@@ -244,7 +258,7 @@ public record ExploreReport(
         chosenRows.forEach(row -> tests.add(test(row)));
         if (!unreachableConditions().isEmpty()) {
             // The condition may need a feature that these presets lack, so it shows no bug.
-            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, unreachable())));
+            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, describeUnreachableConditions())));
         }
         if (!left.isEmpty()) {
             tests.add(ModelVerdicts.judge(
@@ -253,11 +267,12 @@ public record ExploreReport(
         return tests;
     }
 
+    /** The verdict on one preset. */
     TestResult test(ExplorationResult row) {
         String name = row.question().preset().name();
         return ModelVerdicts.judge(
                 row.failing() != null
-                        ? new Diverged(name, diverges())
+                        ? new Diverged(name, describeFailure())
                         : new Explored(name, row.outcome().distinct(), gaps(row)));
     }
 
@@ -272,7 +287,7 @@ public record ExploreReport(
             gaps.add("it never had " + widening.goal());
         }
         if (!row.isExhausted()) {
-            gaps.add(limit(row));
+            gaps.add(describeLimit(row));
         }
         if (row.progressUndecided() > 0) {
             gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
@@ -280,8 +295,8 @@ public record ExploreReport(
         if (row.unwanted() > 0) {
             gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
         }
-        if (!claimed(row).isEmpty()) {
-            gaps.add("enabled but never run: " + String.join(", ", claimed(row)));
+        if (!enabledButNeverRun(row).isEmpty()) {
+            gaps.add("enabled but never run: " + String.join(", ", enabledButNeverRun(row)));
         }
         return gaps;
     }

@@ -13,8 +13,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** An exhaustive search as tab-separated values. The same search gives the same table, on threads and on Spark. */
+/**
+ * The results of an exhaustive search as tab-separated values, with a row for each preset. The table has no times, so
+ * the same search gives the same table, on threads and on Spark.
+ */
 public final class ExploreTable {
+    /** The header and the rows of the presets that have been explored. */
     private final StringBuilder finished =
             new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
     private final Set<String> explored = new HashSet<>();
@@ -39,7 +43,10 @@ public final class ExploreTable {
                 result(row)));
     }
 
-    /** The rows so far, and one for each preset that is left. */
+    /**
+     * The rows so far, and one for each preset that an interrupt has {@code left}. If all pairs of features were
+     * explored, further rows name the pairs that cannot be combined.
+     */
     public String text(List<String> left) {
         StringBuilder text = new StringBuilder(finished);
         left.forEach(name -> text.append(notExplored(
@@ -52,6 +59,7 @@ public final class ExploreTable {
         return text.toString();
     }
 
+    /** The last column. A report of this one preset works out its verdict and gaps. */
     private String result(ExplorationResult row) {
         ExploreReport report = new ExploreReport("", List.of(), strict, List.of(row), null, null, List.of(), List.of());
         List<String> gaps = report.gaps(row);

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** The text report of an exhaustive search. */
+/**
+ * Formats an {@link ExploreReport} for {@code explore --verbose}: a table of the presets and, unless one has failed,
+ * what the search never reached. A column whose heading begins with {@code >} is aligned to the right.
+ */
 final class ExploreText {
     private final ExploreReport report;
 
@@ -22,29 +25,30 @@ final class ExploreText {
         List<String> lines = new ArrayList<>(Wrap.words("", report.subject()));
         report.allNotes().forEach(note -> lines.addAll(Wrap.words("", note)));
         lines.add("");
-        lines.addAll(explored());
+        lines.addAll(resultTable());
         lines.add("");
         lines.addAll(report.traceOfSpecification());
         if (!report.hasFailed()) {
             report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
-            lines.addAll(coverageGaps());
+            lines.addAll(gapTable());
             lines.add("");
-            lines.addAll(Wrap.words("never reached  ", list(report.neverReached())));
+            lines.addAll(Wrap.words("never reached  ", joinOrNone(report.neverReached())));
             int total = report.rejections();
             int given = total - report.rejectionsNeverGiven().size();
             lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
-            lines.addAll(Wrap.words("rejections never given  ", list(report.rejectionsNeverGiven())));
-            lines.addAll(Wrap.words("arguments never taken  ", arguments()));
+            lines.addAll(Wrap.words("rejections never given  ", joinOrNone(report.rejectionsNeverGiven())));
+            lines.addAll(Wrap.words("arguments never taken  ", argumentsNeverTaken()));
         }
         return lines;
     }
 
-    private static String list(List<String> names) {
+    private static String joinOrNone(List<String> names) {
         return names.isEmpty() ? "none" : String.join(", ", names);
     }
 
-    private List<String> explored() {
+    /** A row for each preset; {@link ExploreJson.PresetJson} explains the columns. */
+    private List<String> resultTable() {
         Table table = new Table(
                 "preset",
                 "result",
@@ -70,13 +74,13 @@ final class ExploreText {
                     ExploreReport.perSecond(outcome.distinct(), row),
                     ExploreReport.perSecond(outcome.transitions(), row),
                     row.bytes() / Math.max(1, outcome.distinct()),
-                    odds(outcome.collisionOdds()));
+                    formatCollisionOdds(outcome.collisionOdds()));
         }
         return table.lines(Colours.PLAIN);
     }
 
-    /** Coverage gaps per preset. */
-    private List<String> coverageGaps() {
+    /** For each preset, the number of operations, arguments and so on that it never reached. */
+    private List<String> gapTable() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
         for (ExplorationResult row : report.rows()) {
@@ -91,7 +95,7 @@ final class ExploreText {
         return table.lines(Colours.PLAIN);
     }
 
-    private String arguments() {
+    private String argumentsNeverTaken() {
         String neverTaken = report.rows().stream()
                 .filter(row -> !row.argumentsNeverTaken().isEmpty())
                 .map(row -> row.question().preset().name() + ": " + String.join(", ", row.argumentsNeverTaken()))
@@ -99,7 +103,7 @@ final class ExploreText {
         return neverTaken.isEmpty() ? "none" : neverTaken;
     }
 
-    private static String odds(double collision) {
+    private static String formatCollisionOdds(double collision) {
         return collision == 0 ? "exact" : String.format(Locale.ROOT, "%.0e", collision);
     }
 }

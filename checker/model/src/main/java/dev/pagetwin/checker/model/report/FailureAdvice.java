@@ -24,9 +24,20 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The lines of a failure besides its steps: the evidence above them, and below them how to replay it and to keep it.
+ * The lines of a failure's report that tell the reader what to do next. Above the steps goes the {@link #evidence}: the
+ * places in the source to look at. Below them go the {@link #lines} that say how to replay the failure and how to keep
+ * it as a test.
+ *
+ * <p>The advice depends on whose bug it is:
+ *
+ * <ul>
+ *   <li>a user's design: the lines of that design, from {@link DesignEvidence};
+ *   <li>a built-in design: the files of this checkout that specify and implement the failing step;
+ *   <li>a seeded bug, which was planted on purpose: only the command that replays it.
+ * </ul>
  */
 public final class FailureAdvice {
+    /** The script that starts pagetwin, relative to the top of a checkout. */
     private static final Path LAUNCHER = Path.of("checker", "pagetwin");
 
     private FailureAdvice() {}
@@ -42,7 +53,7 @@ public final class FailureAdvice {
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (cex.bug() != null || hasKnownBug(design)) {
             lines.add(replay(cex, design, file));
-        } else if (isOurs(design)) {
+        } else if (isBuiltIn(design)) {
             lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to counterexamples/fixed");
         }
@@ -61,28 +72,31 @@ public final class FailureAdvice {
      * @param design null if it is not at hand
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
-        String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + quoted(file);
+        String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + shellQuoted(file);
         List<String> arguments = design == null ? List.of() : loadArguments(design);
         if (!arguments.isEmpty()) {
-            String options = arguments.stream().map(FailureAdvice::quoted).collect(Collectors.joining(" "));
+            String options = arguments.stream().map(FailureAdvice::shellQuoted).collect(Collectors.joining(" "));
             return command + (cex.compare() == Compare.STATE ? " --strict " : " ") + options;
         }
-        boolean isNamedByFile = cex.bug() != null || design != null && isOurs(design);
+        boolean isNamedByFile = cex.bug() != null || design != null && isBuiltIn(design);
         return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
     }
 
-    /** Like {@link #replayCommand}, for a step file, which names no design. Standard input must first be saved. */
+    /**
+     * Like {@link #replayCommand}, for a {@code .steps} file. Such a file names no design, so the command does. If the
+     * steps came from standard input ({@code -}), the command has a placeholder for the file.
+     */
     public static String replayCommandOfSteps(Counterexample cex, Design design, String file) {
         String command = replayCommand(cex, design, file.equals("-") ? "FILE.steps" : file);
-        if (!isOurs(design) || design == Designs.reference()) {
+        if (!isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
-        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + quoted(design.name());
+        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + shellQuoted(design.name());
     }
 
     /** The arguments with which a replay loads the design. One of ours needs none, since its file names it. */
     private static List<String> loadArguments(Design design) {
-        return isOurs(design) ? List.of() : design.origin().loadArguments();
+        return isBuiltIn(design) ? List.of() : design.origin().loadArguments();
     }
 
     /**
@@ -92,7 +106,7 @@ public final class FailureAdvice {
     public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
-        if (design.probe().tracesCalls() && !isOurs(design)) {
+        if (design.probe().tracesCalls() && !isBuiltIn(design)) {
             if (CrashPlace.isInDesign(failure)) {
                 return thrownAt(failure);
             }
@@ -100,24 +114,25 @@ public final class FailureAdvice {
                 lines.add("no line of the design has thrown: also check what its hooks return");
             }
             lines.addAll(new DesignEvidence(failure, recording, design.probe()).lines());
-        } else if (isInOurSource(cex, design)) {
+        } else if (isBugInBuiltInDesign(cex, design)) {
             lines.addAll(thrownAt(failure));
             lines.add("step " + cex.ops().size() + " starts in " + implementationOf(lastOperation(cex)));
         }
         return lines;
     }
 
-    private static boolean isInOurSource(Counterexample cex, Design design) {
-        return cex.bug() == null && isOurs(design);
+    /** Whether a built-in design has failed without a seeded bug. */
+    private static boolean isBugInBuiltInDesign(Counterexample cex, Design design) {
+        return cex.bug() == null && isBuiltIn(design);
     }
 
     private static Class<?> lastOperation(Counterexample cex) {
         return Raced.without(cex.ops().get(cex.ops().size() - 1)).getClass();
     }
 
-    /** For one of our designs, the rule of the failing step and the arch code that the machine runs. */
+    /** For a built-in design, names the file that specifies the failing step and the files of the arch code. */
     public static List<String> relatedFiles(Counterexample cex, Design design) {
-        if (!isInOurSource(cex, design)) {
+        if (!isBugInBuiltInDesign(cex, design)) {
             return List.of();
         }
         List<String> lines = new ArrayList<>();
@@ -140,16 +155,18 @@ public final class FailureAdvice {
         return List.of((place.isEndlessLoop() ? "stopped at " : "thrown at ") + place.location());
     }
 
-    private static boolean isOurs(Design design) {
+    private static boolean isBuiltIn(Design design) {
         return Designs.ALL.contains(design) || SuiteDesigns.contains(design);
     }
 
-    /** Such a design is meant to fail, so its counterexample is no regression test. */
+    /**
+     * Whether the design models a published one with known bugs. Its failure is expected, and so is no regression test.
+     */
     private static boolean hasKnownBug(Design design) {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
     }
 
-    /** The files of one of our designs that run on a machine, relative to the top of a checkout. */
+    /** The source files of the architecture code that a built-in design runs, relative to the top of a checkout. */
     public static List<String> archCode(Design design, Bounds bounds) {
         Set<Class<?>> classes = new LinkedHashSet<>(design.origin().classes());
         design.boot(bounds).archClasses().forEach(type -> classes.add(type.getNestHost()));
@@ -185,18 +202,21 @@ public final class FailureAdvice {
         return type.getNestHost().getSimpleName() + ".java";
     }
 
-    /** The launcher of this checkout or archive. The one on the PATH may be missing, or lack the bug. */
+    /**
+     * The path of the launcher of this checkout or archive. The one on the PATH may be missing, or be another build.
+     */
     private static String launcher() {
         Path start = Path.of(System.getProperty("pagetwin.root", "")).toAbsolutePath();
         for (Path directory = start.normalize(); directory != null; directory = directory.getParent()) {
             if (Files.isRegularFile(directory.resolve(LAUNCHER))) {
-                return quoted(directory.resolve(LAUNCHER));
+                return shellQuoted(directory.resolve(LAUNCHER));
             }
         }
         return "pagetwin";
     }
 
-    private static String quoted(Object argument) {
+    /** Quotes an argument for a POSIX shell, unless it has only harmless characters. */
+    private static String shellQuoted(Object argument) {
         String word = argument.toString();
         return word.matches("[\\w./:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

@@ -29,19 +29,27 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The part of a run that a report shows.
+ * The part of a failing run that a report shows. A run may have thousands of steps and pages, of which only a few have
+ * to do with the failure.
  *
- * @param ids the pages, addresses and slots that the failure is about, such as {@code s4095}
- * @param steps the numbers of the steps that matter, in order: all of a short run
+ * @param ids the symbols of the objects that the failure is about: virtual pages ({@code v0}), page frames
+ *     ({@code p0}), swap slots ({@code s0}) and file offsets ({@code o0})
+ * @param steps the numbers of the steps to show, in order
  */
 public record Focus(List<String> ids, List<Integer> steps) {
+    /** A run of up to this many steps is shown whole. */
     private static final int SHORT_RUN = 40;
+
+    /** How many steps at the end of a longer run are always shown. */
     private static final int LAST_STEPS = 4;
+
+    /** How many steps are shown for each object of the failure. */
     private static final int STEPS_PER_ID = 7;
+
     private static final int MAX_IDS = 4;
 
     /** A number in the key of a leaked entry, as in {@code saved[37]} or {@code Entry(slot=37)}. */
-    private static final Pattern KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
+    private static final Pattern NUMBER_IN_KEY = Pattern.compile("(?<=[\\[{=:,])[0-9]+\\b");
 
     private static final Pattern NUMBER = Pattern.compile("\\b[0-9]+\\b");
 
@@ -50,14 +58,15 @@ public record Focus(List<String> ids, List<Integer> steps) {
         return new Focus(List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
     }
 
-    /** Chooses the last steps, and the last few that have to do with each object of the failure. */
+    /**
+     * Chooses the objects from the failure's differences and, in a long run, from its last step. Of a long run, it then
+     * keeps the last steps, and the last few that touch each of these objects.
+     */
     static Focus of(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
         Set<String> suspects = new LinkedHashSet<>();
         for (Difference difference : failure.differences()) {
             suspects.addAll(difference.symbols());
-            // A design keeps tags by slot or by address, depending on when it saves them.
-            String kind = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
-            KEY.matcher(difference.impl()).results().forEach(key -> suspects.add(kind + key.group()));
+            suspects.addAll(idsInKeys(difference.impl(), bounds));
         }
         if (ops.size() <= SHORT_RUN) {
             return new Focus(
@@ -67,9 +76,9 @@ public record Focus(List<String> ids, List<Integer> steps) {
         suspects.addAll(idsByStep.get(ops.size() - 1));
         List<String> ids = suspects.stream().limit(MAX_IDS).toList();
         Set<Integer> steps = new TreeSet<>();
-        backwards(ops.size()).limit(LAST_STEPS).forEach(steps::add);
+        stepsBackwardsFrom(ops.size()).limit(LAST_STEPS).forEach(steps::add);
         for (String id : ids) {
-            backwards(ops.size())
+            stepsBackwardsFrom(ops.size())
                     .filter(step -> idsByStep.get(step - 1).contains(id))
                     .limit(STEPS_PER_ID)
                     .forEach(steps::add);
@@ -77,11 +86,23 @@ public record Focus(List<String> ids, List<Integer> steps) {
         return new Focus(ids, List.copyOf(steps));
     }
 
-    private static IntStream backwards(int lastStep) {
+    /**
+     * Guesses the objects behind a design's own description of a leak: {@code saved[37]} is about {@code s37}. A design
+     * that saves tags at unmap keeps them by address instead of by slot, so for it the guess is {@code v37}.
+     */
+    private static List<String> idsInKeys(String description, Bounds bounds) {
+        String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
+        return NUMBER_IN_KEY.matcher(description).results().map(key -> prefix + key.group()).toList();
+    }
+
+    private static IntStream stepsBackwardsFrom(int lastStep) {
         return IntStream.iterate(lastStep, step -> step > 0, step -> step - 1);
     }
 
-    /** A step such as {@code reclaim.writeback} does not name its slot, but its hooks do. */
+    /**
+     * The objects that each step touches. A step such as {@code reclaim.writeback} has no slot among its arguments, so
+     * for a user's design the run is replayed, and the arguments of its hook calls count too.
+     */
     private static List<Set<String>> idsByStep(Bounds bounds, Design design, List<Op> ops) {
         TracedTwin twin = design.probe().tracesCalls() ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
         List<Set<String>> idsByStep = new ArrayList<>();
@@ -113,8 +134,8 @@ public record Focus(List<String> ids, List<Integer> steps) {
     }
 
     /**
-     * Whether a changed field, such as {@code saved[37]}, has the number of a slot or address of the failure in its key
-     * or value.
+     * Whether a changed field of the design seems to concern a slot or address of the failure. That is a guess from the
+     * numbers in the design's own keys and values: {@code saved[37]} may concern {@code s37} or {@code v37}.
      */
     boolean isAboutField(FieldChange change) {
         return NUMBER.matcher(change.text())

@@ -19,19 +19,31 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Prints the design's part in a step: its hooks, and under each the services that it called and the fields that it
- * changed.
+ * Lists what a user's design does in one step, for the text report and the HTML page. A <em>hook</em> is a method of
+ * the design that the kernel calls. Below each hook come the <em>services</em> (methods of the kernel) that it has
+ * called, and the fields of the design that it has changed:
+ *
+ * <pre>
+ * swapRestore(slot=s0, pfn=p1)           MyTags.java:31
+ *   env.setTagged(pfn=p1)                MyTags.java:33
+ *   saved[0]: bytes 07 -&gt; none
+ * </pre>
+ *
+ * <p>A step can make thousands of calls, so routine calls, repeated reads and most rounds of a loop are left out.
  */
 public final class HookText {
-    /** A longer loop is shown by its first call, its last, and a few that are about the failure. */
-    private static final int REPEATS = 4;
+    /** A loop of more rounds is shown by its first call, its last, and a few that are about the failure. */
+    private static final int MAX_ROUNDS_SHOWN = 4;
 
     private static final int CHANGES_SHOWN = 8;
     private static final int QUERIES_SHOWN = 2;
     private static final String INDENT = "  ";
 
     private final Focus focus;
+
+    /** Whether the step is the one that has failed. */
     private final boolean failing;
+
     private final List<Row> rows = new ArrayList<>();
 
     /**
@@ -40,10 +52,11 @@ public final class HookText {
      * @param nested whether the row belongs to the hook above it
      * @param place the file and line of a call, or why it has none; empty for other rows
      * @param byUser whether that place is in the user's code
+     * @param isGap whether the row only counts rows that are left out
      */
-    public record Row(boolean nested, String text, String place, boolean byUser) {
+    public record Row(boolean nested, String text, String place, boolean byUser, boolean isGap) {
         private Row(boolean nested, String text) {
-            this(nested, text, "", /* byUser= */ false);
+            this(nested, text, "", /* byUser= */ false, /* isGap= */ false);
         }
     }
 
@@ -78,15 +91,16 @@ public final class HookText {
         // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
         boolean showsReads =
                 failing && failure != null && !failure.differences().isEmpty();
-        // Most hooks are optional. But a leak may show some steps after the one that should have freed something.
+        // Optional hooks that the design lacks are mostly noise. For a leak they are shown in every step, since the
+        // one that should have freed the memory may come long before the failure.
         boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
                 .filter(hook -> !hook.isMissing() || showsMissing && hook.returnsNothing())
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
-        text.abridge(/* nested= */ false, hooks, hook -> text.hook(hook, /* withServices= */ !onlyReadsPtes(hook)));
-        text.queries(step.queries());
+        text.addAbridged(/* nested= */ false, hooks, hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook)));
+        text.addQueries(step.queries());
         return text.rows;
     }
 
@@ -109,6 +123,7 @@ public final class HookText {
         return service.name().equals("read");
     }
 
+    /** Whether the call is one of the hook {@code get}, which returns a PTE, and has done nothing but read PTEs. */
     private static boolean onlyReadsPtes(TracedCall hook) {
         return hook.name().equals("get")
                 && !hook.threw()
@@ -116,7 +131,11 @@ public final class HookText {
                 && hook.services().stream().allMatch(HookText::readsPte);
     }
 
-    private void queries(List<TracedCall> queries) {
+    /**
+     * Adds the hook calls by which the checker has inspected the design after the step, if they threw or concern the
+     * failure.
+     */
+    private void addQueries(List<TracedCall> queries) {
         List<TracedCall> shown = Stream.concat(
                         queries.stream().filter(TracedCall::threw),
                         queries.stream().filter(query -> focus.isAbout(query.operands().symbols())))
@@ -125,65 +144,72 @@ public final class HookText {
                 .toList();
         if (!shown.isEmpty()) {
             rows.add(new Row(/* nested= */ false, "then the checker asks:"));
-            shown.forEach(query -> hook(query, /* withServices= */ true));
+            shown.forEach(query -> addHook(query, /* withServices= */ true));
         }
     }
 
-    private void hook(TracedCall hook, boolean withServices) {
-        rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser()));
-        if (withServices
-                && (failing || hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser))) {
-            abridge(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::service);
+    private void addHook(TracedCall hook, boolean withServices) {
+        rows.add(new Row(/* nested= */ false, hook.text(), hook.place(), hook.byUser(), /* isGap= */ false));
+        boolean runsUsersCode = hook.byUser() || hook.services().stream().anyMatch(TracedCall::byUser);
+        if (withServices && (failing || runsUsersCode)) {
+            addAbridged(/* nested= */ true, withoutRereads(hook.services(), HookText::readsPte), this::addService);
         }
-        leftOut(/* nested= */ true, hook.unrecorded(), "more service call");
+        addCountOfOmitted(/* nested= */ true, hook.unrecorded(), "more service call");
+        // The changes that concern the failure come first.
         hook.changes().stream()
                 .sorted(Comparator.comparing(change -> !focus.isAboutField(change)))
                 .limit(CHANGES_SHOWN)
                 .forEach(change -> rows.add(new Row(/* nested= */ true, change.text())));
-        leftOut(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
+        addCountOfOmitted(/* nested= */ true, hook.changes().size() - CHANGES_SHOWN, "more changed value");
     }
 
-    private void service(TracedCall service) {
+    private void addService(TracedCall service) {
         rows.add(new Row(
                 /* nested= */ true,
                 (service.isOfOtherCpu() ? "" : "env.") + service.text(),
                 service.place(),
-                service.byUser()));
+                service.byUser(),
+                /* isGap= */ false));
     }
 
-    /** Prints the calls, but not every round of a loop. */
-    private void abridge(boolean nested, List<TracedCall> calls, Consumer<TracedCall> print) {
-        Map<List<String>, List<Integer>> alike = new HashMap<>();
+    /**
+     * Adds the calls in their order, but not every round of a loop. Calls with the same {@link #callSites} count as
+     * rounds of one loop.
+     */
+    private void addAbridged(boolean nested, List<TracedCall> calls, Consumer<TracedCall> addCall) {
+        Map<List<String>, List<Integer>> roundsByLoop = new HashMap<>();
         for (int i = 0; i < calls.size(); i++) {
-            alike.computeIfAbsent(path(calls.get(i)), key -> new ArrayList<>()).add(i);
+            roundsByLoop.computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>()).add(i);
         }
         Set<Integer> shown = new TreeSet<>();
-        for (List<Integer> repeats : alike.values()) {
-            shown.add(repeats.get(0));
-            shown.add(repeats.get(repeats.size() - 1));
-            repeats.stream()
+        for (List<Integer> rounds : roundsByLoop.values()) {
+            shown.add(rounds.get(0));
+            shown.add(rounds.get(rounds.size() - 1));
+            // The first and the last round leave room for two fewer in between.
+            rounds.stream()
                     .skip(1)
-                    .filter(i -> repeats.size() <= REPEATS
+                    .filter(i -> rounds.size() <= MAX_ROUNDS_SHOWN
                             || focus.isAbout(calls.get(i).operands().symbols()))
-                    .limit(REPEATS - 2)
+                    .limit(MAX_ROUNDS_SHOWN - 2)
                     .forEach(shown::add);
         }
         int next = 0;
         for (int i : shown) {
-            leftOut(nested, i - next, "similar call");
-            print.accept(calls.get(i));
+            addCountOfOmitted(nested, i - next, "similar call");
+            addCall.accept(calls.get(i));
             next = i + 1;
         }
     }
 
-    /** Calls are alike if they are at the same place, and call services from the same places. */
-    private static List<String> path(TracedCall call) {
+    /** The name and source line of a call and of each service that it has called. */
+    private static List<String> callSites(TracedCall call) {
         return Stream.concat(Stream.of(call), call.services().stream())
                 .map(part -> part.name() + part.place())
                 .distinct()
                 .toList();
     }
 
+    /** Appends a source location at the right margin of the last line, or of a new line if there is no room. */
     private static void addPlace(List<String> lines, String place) {
         if (lines.get(lines.size() - 1).length() + INDENT.length() + place.length() > Wrap.WIDTH) {
             lines.add("");
@@ -192,9 +218,9 @@ public final class HookText {
         lines.add(last + " ".repeat(Math.max(0, Wrap.WIDTH - last.length() - place.length())) + place);
     }
 
-    private void leftOut(boolean nested, int count, String noun) {
+    private void addCountOfOmitted(boolean nested, int count, String noun) {
         if (count > 0) {
-            rows.add(new Row(nested, "... " + Phrases.count(count, noun)));
+            rows.add(new Row(nested, "... " + Phrases.count(count, noun), "", /* byUser= */ false, /* isGap= */ true));
         }
     }
 }

@@ -20,7 +20,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results of a random search for seeded bugs.
+ * The outcome of {@code pagetwin hunt}, as text and as JSON. That command tests the checker itself: for each seeded
+ * (deliberately planted) bug, it runs random tests until the bug shows, and shrinks the failing run.
  *
  * @param seed the random seed
  * @param rows one row per bug, in search order
@@ -41,13 +42,13 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
         return left.isEmpty() && rows.stream().allMatch(row -> row.caught().counterexample() != null);
     }
 
-    private boolean files() {
+    private boolean hasFiles() {
         return rows.stream().anyMatch(row -> !row.file().isEmpty());
     }
 
     /** A table with a row for each bug. */
     public List<String> lines() {
-        String file = files() ? "file" : "";
+        String file = hasFiles() ? "file" : "";
         Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
         for (Row row : rows) {
             SeededBug bug = row.caught().bug();
@@ -56,16 +57,17 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                     bug.id(),
                     row.caught().steps(),
                     String.format(Locale.ROOT, "%.1f", row.nanos() / 1e9),
-                    cex == null ? "-" : (Object) before(cex),
+                    cex == null ? "-" : (Object) lengthBeforeShrinking(cex),
                     cex == null ? "-" : (Object) cex.steps().size(),
                     bug.shortest(),
                     cex == null ? "not found" : bug.property(),
                     row.file());
         }
         List<String> lines = new ArrayList<>(table.lines(Colours.PLAIN));
-        if (rows.stream()
+        boolean leaksInformation = rows.stream()
                 .map(row -> row.caught().counterexample())
-                .anyMatch(cex -> cex != null && cex.divergence().leaksInformation())) {
+                .anyMatch(cex -> cex != null && cex.divergence().leaksInformation());
+        if (leaksInformation) {
             lines.add("");
             lines.addAll(Wrap.words("", Divergence.DISCLOSURE_NOTICE));
         }
@@ -74,8 +76,8 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
 
     /** The summary line. */
     public String sentence() {
-        return RunResult.verdictOf(List.of(ModelVerdicts.judge(new Hunted("all bugs", all(), conclusion())))) + ": "
-                + conclusion();
+        Hunted evidence = new Hunted("all bugs", all(), conclusion());
+        return RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))) + ": " + conclusion();
     }
 
     /** The reason for the verdict. */
@@ -85,11 +87,11 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                 .count();
 
         String bugCount = Phrases.count(rows.size() + left.size(), "bug");
-        String hunted = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
-        return found + " of " + bugCount + " found" + hunted;
+        String interruption = left.isEmpty() ? "" : ", interrupted before " + Phrases.count(left.size(), "bug");
+        return found + " of " + bugCount + " found" + interruption;
     }
 
-    private static int before(Counterexample cex) {
+    private static int lengthBeforeShrinking(Counterexample cex) {
         Integer from = cex.minimal().from();
         return from == null ? cex.steps().size() : from;
     }
@@ -107,11 +109,21 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                 new Timing(Json.seconds(rows.stream().mapToLong(Row::nanos).sum()), seconds));
     }
 
+    /** The JSON report. The components of this record and of those below are the keys. */
     private record Document(
             String command, String verdict, long seed, List<String> left, List<BugJson> bugs, Timing timing) {}
 
     private record Timing(double seconds, Map<String, Double> bugs) {}
 
+    /**
+     * The result for one bug.
+     *
+     * @param breaks the property that the bug must break
+     * @param steps the random steps that were run
+     * @param shortest the length of the shortest known counterexample
+     * @param before the length of the failing run before shrinking; null if the bug was not found
+     * @param after its length after shrinking
+     */
     private record BugJson(
             String bug,
             String breaks,
@@ -134,7 +146,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                     row.caught().steps(),
                     bug.shortest(),
                     row.file(),
-                    cex == null ? null : HuntReport.before(cex),
+                    cex == null ? null : HuntReport.lengthBeforeShrinking(cex),
                     cex == null ? null : cex.steps().size(),
                     cex == null ? null : CexJson.of(cex));
         }

@@ -20,11 +20,15 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A run in the Informal Trace Format of Apalache and Quint: a state after each step, of both sides; the action that led
- * there stands in the state's meta data with its arguments and result, and as a variable, in one line.
+ * Exports a run in the Informal Trace Format (ITF), the JSON format for traces of the Apalache and Quint model
+ * checkers.
  *
- * <p>itf-py makes a Python class of each variant and record. So their names and fields are identifiers, and no keywords
- * of Python.
+ * <p>The trace has one state for boot and one after each step. Each has three variables: {@code action} (the step and
+ * its result, in one line), {@code spec} and {@code impl} (the states of the two sides). The {@code #meta} field of a
+ * state has the step again, with its arguments one by one. The private records below are the shape of the document.
+ *
+ * <p>The library itf-py makes a Python class of each variant and record. So their names and fields must be identifiers,
+ * and no keywords of Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
@@ -45,6 +49,7 @@ public final class Itf {
 
     private record StepMeta(String action, Map<String, String> arguments, String result) {}
 
+    /** ITF's form for one case of a sum type. */
     private record Variant(String tag, Object value) {}
 
     private Itf() {}
@@ -72,7 +77,7 @@ public final class Itf {
             action = OpText.of(step.op()) + " = " + result;
             meta = new StepMeta(Ops.kindOf(step.op()).name(), arguments(step.op()), result);
         }
-        return new TraceState(new StateMeta(frame.step(), meta), action, value(frame.spec()), value(frame.impl()));
+        return new TraceState(new StateMeta(frame.step(), meta), action, toItf(frame.spec()), toItf(frame.impl()));
     }
 
     private static Map<String, String> arguments(Op op) {
@@ -86,8 +91,10 @@ public final class Itf {
         return arguments;
     }
 
-    /** A value of the specification in ITF's types. A member of a sealed interface becomes a variant. */
-    private static Object value(@Nullable Object value) {
+    /**
+     * Converts a value of the specification to ITF's types. Null and a member of a sealed interface become variants.
+     */
+    private static Object toItf(@Nullable Object value) {
         if (value == null) {
             return new Variant("Absent", Map.of());
         }
@@ -99,11 +106,11 @@ public final class Itf {
         }
         if (value instanceof IdMap<?, ?> map) {
             List<List<Object>> pairs = new ArrayList<>();
-            map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), value(entry))));
+            map.forEach((id, entry) -> pairs.add(List.of(id.symbol(), toItf(entry))));
             return Map.of("#map", pairs);
         }
         if (value instanceof Collection<?> collection) {
-            return collection.stream().map(Itf::value).toList();
+            return collection.stream().map(Itf::toItf).toList();
         }
         if (!(value instanceof Record record) || value instanceof Id) {
             return ValueText.text(value);
@@ -111,11 +118,12 @@ public final class Itf {
         Map<String, Object> fields = new LinkedHashMap<>();
         Records.components(record)
                 .forEach(
-                        component -> fields.put(fieldName(component.getName()), value(Records.get(record, component))));
+                        component -> fields.put(fieldName(component.getName()), toItf(Records.get(record, component))));
         Class<?> outer = record.getClass().getEnclosingClass();
         return outer != null && outer.isSealed() ? new Variant(record.getClass().getSimpleName(), fields) : fields;
     }
 
+    /** Avoids {@code from}, which is a keyword of Python. */
     private static String fieldName(String component) {
         return component.equals("from") ? "source" : component;
     }

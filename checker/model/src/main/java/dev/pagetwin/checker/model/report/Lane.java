@@ -22,6 +22,11 @@ public record Lane(LaneKind kind, String name, List<String> symbols, List<Change
                 .anyMatch(attribute -> attribute.impl() != null);
     }
 
+    /** The number of the last step that has changed the object. */
+    int lastChangedAt() {
+        return changes.get(changes.size() - 1).step();
+    }
+
     /** The timeline of these steps alone, if the object changes in any. */
     Optional<Lane> during(List<Integer> steps) {
         List<Change> kept =

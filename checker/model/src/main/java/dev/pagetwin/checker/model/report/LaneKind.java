@@ -20,7 +20,7 @@ public enum LaneKind {
     LEAKED_TAGS("leaked tag storage"),
     COUNTER("counter");
 
-    /** One object, which has a timeline if it changes. */
+    /** Identifies one object. The components are those of its {@link Lane}. */
     record Key(LaneKind kind, String name, List<String> symbols) {}
 
     private final String words;

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.report;
 
+import java.util.HashSet;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
@@ -15,26 +16,39 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds a timeline for each object that changed during a run. */
+/**
+ * Builds a timeline, or {@link Lane}, for each object that changes during a recorded run. It describes the state after
+ * each step in words (see {@link Cells}), and notes where the words for an object differ from those one step earlier.
+ * As text, the timeline of a swap slot may read:
+ *
+ * <pre>
+ * s0  3: in-use   9: free
+ * </pre>
+ */
 public final class Lanes {
 
+    /** The text report shows at most this many timelines. */
     private static final int LANES_IN_TEXT = 24;
 
     private final List<RecordedRun.Frame> frames;
     private final List<Lane> lanes = new ArrayList<>();
 
-    /** An object's attributes in specification and implementation. */
-    private record Held(List<String> spec, @Nullable List<String> impl) {
+    /**
+     * The attributes of one object in one state.
+     *
+     * @param impl null if the implementation's state is the same or cannot be read, or if the object has only one side
+     */
+    private record BothSides(List<String> spec, @Nullable List<String> impl) {
         List<Attribute> attributes() {
             List<Attribute> attributes = new ArrayList<>();
             for (int i = 0; i < spec.size(); i++) {
-                String same = spec.get(i);
-                attributes.add(new Attribute(same, impl == null || impl.get(i).equals(same) ? null : impl.get(i)));
+                String specified = spec.get(i);
+                attributes.add(new Attribute(specified, impl == null || impl.get(i).equals(specified) ? null : impl.get(i)));
             }
             return attributes;
         }
 
-        boolean split() {
+        boolean differ() {
             return impl != null && !impl.equals(spec);
         }
     }
@@ -46,32 +60,30 @@ public final class Lanes {
     /** The timelines of all objects that changed. Reference counts are included only on a mismatch. */
     public static List<Lane> of(RecordedRun recording) {
         Lanes lanes = new Lanes(recording);
-        lanes.follow(frame -> held(frame, Cells::of), /* onlySplit= */ false);
-        lanes.follow(Lanes::savedTags, /* onlySplit= */ false);
-        lanes.follow(Lanes::contpteBlocks, /* onlySplit= */ false);
+        lanes.addLanes(frame -> describeBothSides(frame, Cells::of), /* onlyIfSidesDiffer= */ false);
+        lanes.addLanes(Lanes::savedTags, /* onlyIfSidesDiffer= */ false);
+        lanes.addLanes(Lanes::contpteBlocks, /* onlyIfSidesDiffer= */ false);
         lanes.lanes.addAll(ContpteLanes.flushes(recording));
-        lanes.follow(frame -> held(frame, Cells::counters), /* onlySplit= */ true);
+        lanes.addLanes(frame -> describeBothSides(frame, Cells::counters), /* onlyIfSidesDiffer= */ true);
         return List.copyOf(lanes.lanes);
     }
 
     /**
-     * At most this many timelines, in their order. Those that differ or are about the failure are kept first, then
-     * those that changed last.
+     * Keeps at most {@code limit} timelines, in their order. It prefers those that the failure is about, then those in
+     * which the two sides differ, then those that cover many pages, and then those that changed last.
      */
     public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
-        Set<Lane> kept = lanes.stream()
-                .sorted(Comparator.comparing((Lane lane) -> !focus.isAbout(lane.symbols()))
-                        .thenComparing(lane -> !lane.differs())
-                        .thenComparing(lane -> !lane.kind().isSummary())
-                        .thenComparingInt(lane ->
-                                -lane.changes().get(lane.changes().size() - 1).step()))
-                .limit(limit)
-                .collect(Collectors.toSet());
+        // False sorts before true.
+        Comparator<Lane> mostRelevantFirst = Comparator.comparing((Lane lane) -> !focus.isAbout(lane.symbols()))
+                .thenComparing(lane -> !lane.differs())
+                .thenComparing(lane -> !lane.kind().isSummary())
+                .thenComparingInt(lane -> -lane.lastChangedAt());
+        Set<Lane> kept = lanes.stream().sorted(mostRelevantFirst).limit(limit).collect(Collectors.toSet());
         return lanes.stream().filter(kept::contains).toList();
     }
 
     /** A sentence on the states and timelines that a report leaves out; empty if there are none. */
-    private static String leftOut(RecordedRun recording, int hiddenLanes) {
+    private static String describeOmissions(RecordedRun recording, int hiddenLanes) {
         List<String> parts = new ArrayList<>();
         if (recording.firstStep() > 0) {
             parts.add("the changes before step " + (recording.firstStep() + 1));
@@ -98,65 +110,72 @@ public final class Lanes {
                     .toList();
             lines.addAll(Wrap.pieces(prefix, changes, "   "));
         }
-        String leftOut = leftOut(recording, changed.size() - lanes.size());
+        String leftOut = describeOmissions(recording, changed.size() - lanes.size());
         if (!leftOut.isEmpty()) {
             lines.addAll(Wrap.words("  ", leftOut));
         }
         return lines;
     }
 
-    private void follow(Function<RecordedRun.Frame, Map<LaneKind.Key, Held>> view, boolean onlySplit) {
-        RecordedRun.Frame boot = frames.get(0);
-        Map<LaneKind.Key, Held> before = view.apply(boot);
-        Map<LaneKind.Key, List<Change>> found = new LinkedHashMap<>();
-        before.keySet().forEach(lane -> found.put(lane, new ArrayList<>()));
-        Map<LaneKind.Key, Boolean> split = new LinkedHashMap<>();
+    /**
+     * Adds a timeline for each object that changes.
+     *
+     * @param view describes some kinds of objects in a state
+     * @param onlyIfSidesDiffer whether to leave out the objects on which specification and implementation always agree
+     */
+    private void addLanes(Function<RecordedRun.Frame, Map<LaneKind.Key, BothSides>> view, boolean onlyIfSidesDiffer) {
+        Map<LaneKind.Key, BothSides> latest = view.apply(frames.get(0));
+        Map<LaneKind.Key, List<Change>> changesByObject = new LinkedHashMap<>();
+        latest.keySet().forEach(object -> changesByObject.put(object, new ArrayList<>()));
+        Set<LaneKind.Key> everDiffering = new HashSet<>();
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
-            view.apply(frame).forEach((lane, now) -> {
-                Held old = before.getOrDefault(lane, now);
-                if (!old.equals(now) && !old.attributes().equals(now.attributes())) {
-                    found.computeIfAbsent(lane, name -> new ArrayList<>())
-                            .add(new Change(frame.step(), old.attributes(), now.attributes()));
+            view.apply(frame).forEach((object, now) -> {
+                BothSides before = latest.getOrDefault(object, now);
+                if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
+                    Change change = new Change(frame.step(), before.attributes(), now.attributes());
+                    changesByObject.computeIfAbsent(object, key -> new ArrayList<>()).add(change);
                 }
-                split.merge(lane, now.split(), Boolean::logicalOr);
-                before.put(lane, now);
+                if (now.differ()) {
+                    everDiffering.add(object);
+                }
+                latest.put(object, now);
             });
         }
-        found.forEach((lane, list) -> {
-            if (!list.isEmpty() && (!onlySplit || split.getOrDefault(lane, false))) {
-                lanes.add(new Lane(lane.kind(), lane.name(), lane.symbols(), List.copyOf(list)));
+        changesByObject.forEach((object, changes) -> {
+            if (!changes.isEmpty() && (!onlyIfSidesDiffer || everDiffering.contains(object))) {
+                lanes.add(new Lane(object.kind(), object.name(), object.symbols(), List.copyOf(changes)));
             }
         });
     }
 
-    private static Map<LaneKind.Key, Held> held(
+    private static Map<LaneKind.Key, BothSides> describeBothSides(
             RecordedRun.Frame frame, Function<RecordedRun.Side, Map<LaneKind.Key, List<String>>> view) {
         RecordedRun.Side other = frame.impl();
         Map<LaneKind.Key, List<String>> spec = view.apply(frame.spec());
         Map<LaneKind.Key, List<String>> impl = other == null || other == frame.spec() ? Map.of() : view.apply(other);
-        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
-        spec.forEach((lane, attributes) -> held.put(lane, new Held(attributes, impl.get(lane))));
-        return held;
+        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
+        spec.forEach((lane, attributes) -> objects.put(lane, new BothSides(attributes, impl.get(lane))));
+        return objects;
     }
 
-    /** Saved tags exist only in the implementation; the specification has expected tags. */
-    private static Map<LaneKind.Key, Held> savedTags(RecordedRun.Frame frame) {
-        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
+    /** The tags that the implementation has saved for each swap slot. The specification has no such buffers. */
+    private static Map<LaneKind.Key, BothSides> savedTags(RecordedRun.Frame frame) {
+        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
         List<String> savedTags = frame.implOnly().savedTags();
         for (int slot = 0; slot < savedTags.size(); slot++) {
             SlotId id = frame.spec().machine().bounds().slotIds().get(slot);
             String tags = savedTags.get(slot);
-            held.put(
+            objects.put(
                     LaneKind.SAVED_TAGS.named(id + " tag buffer", id),
-                    new Held(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
+                    new BothSides(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
         }
-        return held;
+        return objects;
     }
 
-    private static Map<LaneKind.Key, Held> contpteBlocks(RecordedRun.Frame frame) {
-        Map<LaneKind.Key, Held> held = new LinkedHashMap<>();
+    private static Map<LaneKind.Key, BothSides> contpteBlocks(RecordedRun.Frame frame) {
+        Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
         ContpteLanes.blocks(frame)
-                .forEach((block, bits) -> held.put(block, new Held(List.of(bits), null)));
-        return held;
+                .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), null)));
+        return objects;
     }
 }

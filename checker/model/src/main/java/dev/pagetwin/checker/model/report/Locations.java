@@ -11,22 +11,26 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
-/** SARIF locations in counterexample files. */
+/**
+ * Says at which line of a counterexample file a result belongs. SARIF reports need that, so that a code review tool can
+ * annotate the file.
+ */
 public final class Locations {
 
     private Locations() {}
 
     /** The failure in a file that pagetwin wrote, with the steps as its trace. */
     public static TestResult.Location of(Counterexample cex, String file) {
-        int failure = lineOf("diverge", cex);
+        int failureLine = lineOf("diverge", cex);
+        // The file has one line for each step, and then one line before that of the failure.
+        int firstStepLine = failureLine - 1 - cex.allSteps().size();
         List<TestResult.Step> trace = new ArrayList<>();
-        for (Counterexample.Step step : cex.steps()) {
-            trace.add(new TestResult.Step(
-                    failure - 1 - cex.allSteps().size() + trace.size(),
-                    "step " + (trace.size() + 1) + ": " + OpText.of(step.op()) + " = "
-                            + step.result().text()));
+        for (int i = 0; i < cex.steps().size(); i++) {
+            Counterexample.Step step = cex.steps().get(i);
+            String text = "step " + (i + 1) + ": " + OpText.of(step.op()) + " = " + step.result().text();
+            trace.add(new TestResult.Step(firstStepLine + i, text));
         }
-        return new TestResult.Location(file, failure, rule(cex.divergence()), trace);
+        return new TestResult.Location(file, failureLine, rule(cex.divergence()), trace);
     }
 
     /** A replayed file that the target failed. */
@@ -39,6 +43,7 @@ public final class Locations {
         return new TestResult.Location(file, 1, Sarif.STALE, List.of());
     }
 
+    /** The id of the SARIF rule: the first broken property, or else the kind of failure, such as {@code Crash}. */
     private static String rule(Divergence divergence) {
         String failure = divergence.failure().name();
         String kind = failure.charAt(0) + failure.substring(1).toLowerCase(Locale.ROOT);
@@ -48,10 +53,11 @@ public final class Locations {
     /** The number of the first line that starts with this keyword. */
     private static int lineOf(String word, Counterexample cex) {
         List<String> lines = Counterexamples.print(cex).lines().toList();
-        return IntStream.range(0, lines.size())
-                        .filter(i -> lines.get(i).startsWith(word + " "))
-                        .findFirst()
-                        .orElse(0)
-                + 1;
+        for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).startsWith(word + " ")) {
+                return i + 1;
+            }
+        }
+        return 1;
     }
 }

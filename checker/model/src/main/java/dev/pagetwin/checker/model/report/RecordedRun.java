@@ -23,14 +23,14 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A replay that records the specification's and implementation's states, and what a user's design does.
+ * A replay of some steps, with all that a report may show of it: the states of specification and implementation, and
+ * the calls of a user's design. A search records none of this, so a failure is run once more for its report.
  *
- * @param frames the states at boot, then after each step; for a large run, only after the last steps
+ * @param frames the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
- * @param focus the steps and objects that matter
- * @param calls the design's part in each step that calls it, by step number; of the steps without a frame, only those
- *     of the focus
- * @param progressCheck the further steps in which the progress check found a user's design stuck or leaking
+ * @param focus the steps and objects that the report shows
+ * @param calls the design's hook calls, by step number. Before the first frame, only the steps of the focus have theirs
+ * @param progressCheck if a user's design gets stuck or leaks after the last step, the further steps that show it
  */
 public record RecordedRun(
         List<Frame> frames,
@@ -99,27 +99,33 @@ public record RecordedRun(
         return new RecordedRun(frames, other, focus, calls, progressCheck);
     }
 
+    /** Runs the steps up to the first failure, and keeps the states from step {@code firstFrame} on. */
     private static RecordedRun replay(TracedTwin traced, List<Op> ops, Focus focus, int firstFrame) {
         List<Frame> frames = new ArrayList<>();
         Map<Integer, TracedStep> calls = new HashMap<>();
         int step = 0;
         while (step < ops.size() && traced.divergence() == null) {
             if (step >= firstFrame) {
-                frames.add(frame(traced, step));
+                frames.add(captureFrame(traced, step));
             }
-            Op op = ops.get(step++);
+            Op op = ops.get(step);
+            step++;
             boolean isShown = step > firstFrame || focus.steps().contains(step);
             CallTracer.Level level = isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
-            TracedStep stepCalls = traced.step(op, ops.size(), step == ops.size() ? CallTracer.Level.QUERIES : level);
+            if (step == ops.size()) {
+                level = CallTracer.Level.QUERIES;
+            }
+            TracedStep stepCalls = traced.step(op, ops.size(), level);
             if (!stepCalls.equals(TracedStep.EMPTY)) {
                 calls.put(step, stepCalls);
             }
         }
-        frames.add(frame(traced, step));
+        frames.add(captureFrame(traced, step));
         return new RecordedRun(List.copyOf(frames), traced.divergence(), focus, calls, traced.repeatProgressCheck());
     }
 
-    private static Frame frame(TracedTwin traced, int step) {
+    /** Copies the current states. A failed implementation may throw when it is read; that part then stays empty. */
+    private static Frame captureFrame(TracedTwin traced, int step) {
         Twin twin = traced.twin();
         Machine spec = twin.machine();
         Side specSide = new Side(spec, Accounting.of(spec));
@@ -140,6 +146,7 @@ public record RecordedRun(
                 twin.implementation().events());
     }
 
+    /** The saved tags of each swap slot, as hexadecimal digits in which long runs are shortened. */
     private static List<String> savedTags(HiddenState hiddenState, Bounds bounds) {
         List<String> savedTags = new ArrayList<>();
         for (int slot = 0; slot < bounds.slots(); slot++) {

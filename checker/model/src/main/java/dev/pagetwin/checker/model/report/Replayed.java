@@ -6,9 +6,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Replay totals: {@code files} ran and {@code held} passed. {@code bugs} says which seeded bugs reproduced,
- * and {@code skips} counts skipped files by reason. {@code onTarget} means that the user's
- * design was tested.
+ * The results of replaying the committed counterexamples, with which a check begins.
+ *
+ * @param files the number of files that were replayed
+ * @param held the number of those that gave the expected result
+ * @param findings a line for each of the others
+ * @param bugs for each seeded bug, whether a file has reproduced it
+ * @param onTarget true if the steps ran on the design under test, which must pass them; false if each file ran on its
+ *     own seeded bug, which must fail
+ * @param skips the number of skipped files, by reason
  */
 public record Replayed(
         int files,

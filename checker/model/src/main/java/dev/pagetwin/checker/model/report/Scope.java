@@ -11,7 +11,17 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The lines above the verdict of a run on the model: what was tested, and what was not. */
+/**
+ * Collects the lines above the verdict that say what a run has tested, and what it has not. Each item stands beside a
+ * heading:
+ *
+ * <pre>
+ * tested      the reference implementation against the specification: ...
+ * not tested  Linux itself, only a model of its mm code
+ * </pre>
+ *
+ * <p>A passing run prints at most {@link #MAX_LINES} lines, so items that do not fit are only counted.
+ */
 public final class Scope {
     /** The most lines that a PASS prints, with its verdict. */
     public static final int MAX_LINES = 10;
@@ -19,7 +29,7 @@ public final class Scope {
     /** What every run on the model leaves out. */
     public static final String LINUX = "Linux itself, only a model of its mm code";
 
-    /** What the PASS of a random search is worth. */
+    /** The caveat that follows the PASS of a random search. */
     public static final String SAMPLE = "(a sample: another seed may find more)";
 
     private static final int HEADING_WIDTH = 12;
@@ -52,7 +62,7 @@ public final class Scope {
         return design == Designs.reference() ? "the reference implementation" : design.name();
     }
 
-    /** The item for the runs that a design has no part in. */
+    /** The item under "not tested" for the runs that do not apply to a design. */
     public static String skippedRuns(String reason) {
         return "some runs, since " + reason;
     }
@@ -71,7 +81,7 @@ public final class Scope {
 
     /** Every item, however many lines that takes. */
     public List<String> lines() {
-        return within(Integer.MAX_VALUE).lines();
+        return fitInto(Integer.MAX_VALUE).lines();
     }
 
     /**
@@ -84,25 +94,28 @@ public final class Scope {
     public List<String> linesAbove(String conclusion, int otherLines, String option) {
         int verdictLines = Wrap.words("", Verdict.PASS + ": " + conclusion).size();
         int room = MAX_LINES - otherLines - verdictLines;
-        Shown shown = within(room);
+        Shown shown = fitInto(room);
         if (shown.leftOut() == 0) {
             return shown.lines();
         }
-        shown = within(room - 1);
+        // One line is needed to count the items that are left out.
+        shown = fitInto(room - 1);
         List<String> lines = new ArrayList<>(shown.lines());
         lines.addAll(row("not shown", Phrases.count(shown.leftOut(), "more item") + "; see " + option));
         return lines;
     }
 
+    /** The lines of the items that fit, and the number of items that do not. */
     private record Shown(List<String> lines, int leftOut) {}
 
-    private Shown within(int room) {
+    private Shown fitInto(int room) {
         List<String> lines = new ArrayList<>();
         int leftOut = 0;
         for (Map.Entry<Heading, List<String>> section : items.entrySet()) {
             String heading = section.getKey().text;
             for (String item : section.getValue()) {
                 List<String> row = row(heading, item);
+                // The first item is always shown. A heading stands only beside the first item of its section.
                 if (lines.isEmpty() || lines.size() + row.size() <= room) {
                     lines.addAll(row);
                     heading = "";

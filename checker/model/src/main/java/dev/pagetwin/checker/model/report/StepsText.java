@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.report;
 
+import java.util.HashSet;
+import java.util.Set;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -16,48 +18,65 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Prints the steps of a failure, each with its meaning and the design's part in it. The later steps of a call are
- * indented below its first, and the failing step is marked.
+ * Prints the steps of a failure. Each line has the step's number, the step as a file has it, and its meaning in words.
+ * Below a step come the hook calls of a user's design; see {@link HookText}. The failing step is marked with {@code >}.
+ *
+ * <p>One call of the kernel, such as the reclaim of a page, may take several steps, between which other calls can run.
+ * Its later steps are indented below its first. Step numbers start at 1.
  */
 public final class StepsText {
     /** The meanings begin no further right, so that one long step does not squeeze them all. */
     private static final int MAX_MEANING_COLUMN = 52;
 
+    /** The least number of spaces between a step and its meaning. */
+    private static final int GAP = 2;
+
+    /** The width of the margin without the number: the mark before it, and two spaces after it. */
+    private static final int MARGIN_WITHOUT_NUMBER = 4;
+
+    /** The further indentation of a step that continues a call, and of the hook calls below a step. */
     private static final String NESTED = "  ";
 
     private final Counterexample cex;
     private final List<Counterexample.Step> steps;
-    private final List<Integer> firstSteps;
-    private final int digits;
+
+    /** For each step, the index of the step that began its call. Indices start at 0. */
+    private final List<Integer> firstStepOfCall;
+
+    /** The digits of the highest step number. */
+    private final int numberWidth;
+
     private final int meaningColumn;
     private final List<String> lines = new ArrayList<>();
 
     private StepsText(Counterexample cex, List<Integer> shown) {
         this.cex = cex;
         steps = cex.allSteps();
-        firstSteps = StepGroups.of(cex.bounds(), cex.allOps()).firstSteps();
-        digits = String.valueOf(steps.size()).length();
-        meaningColumn = 2
-                + shown.stream()
-                        .mapToInt(
-                                number -> margin(number).length() + call(number).length())
-                        .filter(width -> width + 2 <= MAX_MEANING_COLUMN)
-                        .max()
-                        .orElse(0);
+        firstStepOfCall = StepGroups.of(cex.bounds(), cex.allOps()).firstSteps();
+        numberWidth = String.valueOf(steps.size()).length();
+        int widestStep = shown.stream()
+                .mapToInt(number -> margin(number).length() + stepText(number).length())
+                .filter(width -> width + GAP <= MAX_MEANING_COLUMN)
+                .max()
+                .orElse(0);
+        meaningColumn = widestStep + GAP;
     }
 
-    /** The steps that matter, those that then show the failure to the program, and a legend. */
+    /**
+     * The steps in the recording's {@link Focus}, the further steps after which the program sees the failure, and a
+     * legend.
+     */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         Focus focus = recording.focus();
         int failing = cex.steps().size();
         List<Integer> shown = new ArrayList<>(focus.steps());
         IntStream.rangeClosed(failing + 1, cex.allSteps().size()).forEach(shown::add);
         StepsText text = new StepsText(cex, shown);
-        String indent = " ".repeat(text.digits + 6);
+        String indent = " ".repeat(text.numberWidth + MARGIN_WITHOUT_NUMBER) + NESTED;
         int previous = 0;
         for (int number : shown) {
-            text.introduce(number, previous);
-            text.step(number);
+            text.addTransition(number, previous);
+            text.addStep(number);
             TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
             text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), number == failing));
             previous = number;
@@ -66,7 +85,7 @@ public final class StepsText {
             text.lines.addAll(Wrap.words("  then ", OpText.brief(later.op())));
             text.lines.addAll(HookText.lines(indent, later.calls(), focus, cex.divergence(), /* failing= */ false));
         }
-        text.legend(shown);
+        text.addLegend(shown);
         if (focus.steps().size() < failing) {
             String others = focus.ids().isEmpty() ? "" : ", and the last about " + String.join(", ", focus.ids());
             text.lines.addAll(Wrap.words(
@@ -77,30 +96,35 @@ public final class StepsText {
         return text.lines;
     }
 
-    /** Says how a step follows the one shown above it, unless that is plain. */
-    private void introduce(int number, int previous) {
-        String indent = " ".repeat(digits + 4);
+    /**
+     * Adds a remark above a step if steps are left out before it, if it is the first after the failure, or if it
+     * resumes an earlier call.
+     */
+    private void addTransition(int number, int previous) {
+        String indent = " ".repeat(numberWidth + MARGIN_WITHOUT_NUMBER);
         if (number > previous + 1) {
             lines.add(indent + "... " + Phrases.count(number - previous - 1, "step"));
         }
         if (number == cex.steps().size() + 1) {
             lines.add(indent + "The program sees it after these steps:");
         }
-        int first = firstSteps.get(number - 1);
-        if (continuesCall(number) && (previous == 0 || firstSteps.get(previous - 1) != first)) {
+        int first = firstStepOfCall.get(number - 1);
+        if (continuesCall(number) && (previous == 0 || firstStepOfCall.get(previous - 1) != first)) {
             lines.add(indent + Ops.kindOf(steps.get(first).op()).path() + ", from step " + (first + 1) + ", goes on:");
         }
     }
 
+    /** Whether the step belongs to a call that an earlier step began. */
     private boolean continuesCall(int number) {
-        return firstSteps.get(number - 1) != number - 1;
+        return firstStepOfCall.get(number - 1) != number - 1;
     }
 
-    private void step(int number) {
-        List<String> call = new ArrayList<>(Wrap.words(margin(number), call(number)));
+    private void addStep(int number) {
+        List<String> call = new ArrayList<>(Wrap.words(margin(number), stepText(number)));
         String last = call.get(call.size() - 1);
         String prefix = "";
-        if (last.length() + 2 <= meaningColumn) {
+        if (last.length() + GAP <= meaningColumn) {
+            // The meaning fits beside the step. Otherwise it starts on the next line.
             prefix = call.remove(call.size() - 1);
         }
         lines.addAll(call);
@@ -112,14 +136,15 @@ public final class StepsText {
         return (hasSucceeded ? "" : "tried: ") + OpText.phrase(step.op());
     }
 
+    /** The start of a step's line: the mark of the failing step, the number, and the indentation. */
     private String margin(int number) {
         return (number == cex.steps().size() ? "> " : "  ")
-                + " ".repeat(digits - String.valueOf(number).length()) + number + "  "
+                + " ".repeat(numberWidth - String.valueOf(number).length()) + number + "  "
                 + (continuesCall(number) ? NESTED : "");
     }
 
     /** The step, with its result unless that is a plain success. */
-    private String call(int number) {
+    private String stepText(int number) {
         Counterexample.Step step = steps.get(number - 1);
         String expected = step.result().text();
         String found = number == cex.steps().size() ? cex.divergence().implResult(expected) : expected;
@@ -130,35 +155,36 @@ public final class StepsText {
     }
 
     /** Explains the ids used in the steps. */
-    private void legend(List<Integer> shown) {
-        Bounds b = cex.bounds();
-        String text = shown.stream()
-                .map(number -> OpText.args(steps.get(number - 1).op()))
-                .collect(Collectors.joining(" ", "", " "));
-        List<String> names = new ArrayList<>();
-        name(names, text, b.mmIds(), "a process", "processes");
-        name(names, text, b.vaIds(), "a virtual page", "virtual pages");
-        name(names, text, b.pfns(), "a page frame", "page frames");
-        name(names, text, b.slotIds(), "a swap slot", "swap slots");
-        name(names, text, b.offsetIds(), "a page of the shared file", "pages of the shared file");
-        if (b.cont() > 0) {
-            names.add("a contpte block has " + b.cont() + " PTEs");
+    private void addLegend(List<Integer> shown) {
+        Bounds bounds = cex.bounds();
+        Set<Id> used = new HashSet<>();
+        shown.forEach(number -> used.addAll(OpText.ids(steps.get(number - 1).op())));
+        List<String> clauses = new ArrayList<>();
+        explain(clauses, used, bounds.mmIds(), "a process", "processes");
+        explain(clauses, used, bounds.vaIds(), "a virtual page", "virtual pages");
+        explain(clauses, used, bounds.pfns(), "a page frame", "page frames");
+        explain(clauses, used, bounds.slotIds(), "a swap slot", "swap slots");
+        explain(clauses, used, bounds.offsetIds(), "a page of the shared file", "pages of the shared file");
+        if (bounds.cont() > 0) {
+            clauses.add("a contpte block has " + bounds.cont() + " PTEs");
         }
-        if (!names.isEmpty()) {
-            lines.add("");
-            lines.addAll(Wrap.pieces(
-                    "  ", List.of(String.join(";\n", names).concat(".").split("\n")), " "));
+        if (clauses.isEmpty()) {
+            return;
         }
+        List<String> punctuated = new ArrayList<>();
+        for (int i = 0; i < clauses.size(); i++) {
+            punctuated.add(clauses.get(i) + (i == clauses.size() - 1 ? "." : ";"));
+        }
+        lines.add("");
+        lines.addAll(Wrap.pieces("  ", punctuated, " "));
     }
 
-    private static void name(
-            List<String> names, String steps, List<? extends Id> ids, String singular, String several) {
-        List<String> used = ids.stream()
-                .map(Id::symbol)
-                .filter(id -> steps.contains("=" + id + " "))
-                .toList();
-        if (!used.isEmpty()) {
-            names.add(String.join(", ", used) + (used.size() == 1 ? " is " + singular : " are " + several));
+    /** Adds a clause such as "v0, v1 are virtual pages" if any id of this kind is used. */
+    private static void explain(
+            List<String> clauses, Set<Id> used, List<? extends Id> idsOfKind, String singular, String plural) {
+        List<String> symbols = idsOfKind.stream().filter(used::contains).map(Id::symbol).toList();
+        if (!symbols.isEmpty()) {
+            clauses.add(String.join(", ", symbols) + (symbols.size() == 1 ? " is " + singular : " are " + plural));
         }
     }
 }

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A twin that records the calls of its design in each step, if the design has a {@link CallTracer}. */
+/**
+ * Runs specification and implementation in lockstep, as a {@link Twin} does, and records the hook calls of a user's
+ * design in each step. For any other design, it records no calls.
+ */
 final class TracedTwin {
     /** Null if the design's calls cannot be traced. */
     private final @Nullable CallTracer tracer;
@@ -51,21 +54,27 @@ final class TracedTwin {
         return run.divergence();
     }
 
-    /** Runs and checks one of {@code length} steps. */
+    /**
+     * Runs and checks a step of a run of {@code length} steps, and returns its calls in as much detail as {@code level}
+     * says.
+     */
     TracedStep step(Op op, int length, CallTracer.Level level) {
         TracedStep calls = trace(level, () -> run.replaying(length).take(op));
-        // The progress check has asked about other states too.
-        return stalled() ? new TracedStep(calls.hooks(), List.of()) : calls;
+        // The progress check has queried the design in later states too, so the queries would mislead.
+        return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), List.of()) : calls;
     }
 
-    private boolean stalled() {
+    private boolean hasFailedProgressCheck() {
         Divergence divergence = run.divergence();
         return divergence != null && divergence.failure() == FailureClass.PROGRESS;
     }
 
-    /** If a traced design has failed the progress check, takes the steps that lead to the problem. */
+    /**
+     * If a user's design gets stuck or leaks after the last step, runs the further steps that show it, and records
+     * them.
+     */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
-        Stall stall = tracer != null && stalled() ? twin.implementation().stall() : null;
+        Stall stall = tracer != null && hasFailedProgressCheck() ? twin.implementation().stall() : null;
         if (stall == null) {
             return List.of();
         }

@@ -27,8 +27,11 @@ import dev.pagetwin.checker.model.verdict.SearchEvidence.Reviewed;
 import java.util.List;
 
 /**
- * Turns {@link ModelEvidence} into verdicts, for the command line and for JUnit. The first row that matches decides,
- * and the last row of each kind has no condition. {@code checker/docs/verdicts.md} shows the same rows.
+ * The one table that turns {@link ModelEvidence} into verdicts, for the command line and for JUnit.
+ *
+ * <p>A row names a kind of evidence, perhaps a condition, and then the verdict with its reason. {@code when} makes a
+ * row with a condition, {@code otherwise} the row for the rest of that kind, and {@code always} the only row of a kind.
+ * The first row that matches decides. {@code checker/docs/verdicts.md} shows the same rows.
  */
 public final class ModelVerdicts {
     static final List<VerdictRow> ROWS = List.of(

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** What one run of steps has shown, whichever front end has chosen them. */
+/**
+ * What one run of steps has shown, whether they come from a file, a random search or a JUnit test. The <em>cleanup</em>
+ * is the steps that the checker adds at the end of a run, to finish all calls, read every page back and free it.
+ */
 public sealed interface RunEvidence extends ModelEvidence {
     /** A step has failed. It may be one of the cleanup. */
     record Diverged(String test, String message) implements RunEvidence {}

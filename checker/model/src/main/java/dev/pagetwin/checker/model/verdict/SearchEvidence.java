@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
 import java.util.List;
 
-/** How far a search has come without a failure. */
+/** What a search over many runs or states has covered. A preset is a machine size with a set of enabled operations. */
 public sealed interface SearchEvidence extends ModelEvidence {
     /** The random runs in one preset. */
     record RandomRuns(String test, long steps) implements SearchEvidence {
@@ -27,10 +27,12 @@ public sealed interface SearchEvidence extends ModelEvidence {
     }
 
     /**
-     * The exhaustive search of a core, or of its tie to the running code in one preset. {@code replay} knows no core,
-     * so a failure has no counterexample file.
+     * The exhaustive search of a <em>core</em>, which is a cut-down specification of one subsystem, or the check in one
+     * preset that the full model behaves as the core does. {@code replay} knows no core, so a failure has no
+     * counterexample file.
      *
      * @param trace the steps of a failure; empty if there is none
+     * @param exhausted whether every state was visited
      */
     record CoreSearch(String test, String message, List<String> trace, boolean exhausted) implements SearchEvidence {
         @Override

@@ -19,33 +19,43 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the arrows of one preset, breadth first. {@code explore} cannot supply them, because it stores no edges.
- * With contpte the reference implementation runs along, since only its PTEs have {@code PTE_CONT}.
+ * Finds out which {@link Arrow}s of the state diagrams occur in one preset, and the shortest steps that lead to each.
+ * It searches the specification's states breadth first. For each step, it compares the {@link Projection}s before and
+ * after: every object whose diagram state has changed has taken an arrow.
+ *
+ * <p>The search of {@code explore} cannot be used, because it stores no edges. With contpte, the reference
+ * implementation runs along, since only its PTEs have {@code PTE_CONT}.
  */
 final class ArrowSearch {
-    /** @param implementation null without contpte */
+    /**
+     * A state that waits to be expanded.
+     *
+     * @param implementation the reference implementation's state; null without contpte
+     * @param steps the steps from boot to this state
+     */
     private record Node(
             Machine machine,
             Projection projection,
             @Nullable Snapshot implementation,
             List<Op> steps) {}
 
+    /** What tells two states apart. Whether a contpte block is folded is no part of the specification's state. */
     private record Visited(Machine machine, List<DiagramState> contpteBlocks) {}
 
-    private record Taken(Arrow arrow, Class<? extends Op> operation) {}
+    private record ArrowByOperation(Arrow arrow, Class<? extends Op> operation) {}
 
     private final Preset preset;
-    private final List<Op> alphabet;
+    private final List<Op> operations;
     private final Kernel kernel;
     private final Implementation implementation;
     private final Set<Visited> visited = new HashSet<>();
     private final Queue<Node> queue = new ArrayDeque<>();
-    private final Map<Taken, ArrowTrace> shortest = new LinkedHashMap<>();
+    private final Map<ArrowByOperation, ArrowTrace> shortest = new LinkedHashMap<>();
 
     private ArrowSearch(Preset preset) {
         this.preset = preset;
         // No diagram shows the value of a tag, so stg would only multiply the states.
-        this.alphabet = preset.alphabet().stream()
+        this.operations = preset.alphabet().stream()
                 .flatMap(List::stream)
                 .filter(op -> !(op instanceof Stg))
                 .toList();
@@ -56,21 +66,23 @@ final class ArrowSearch {
     /** A shortest trace for each arrow and operation that leaves one of the preset's first {@code states} states. */
     static List<ArrowTrace> run(Preset preset, int states) {
         ArrowSearch search = new ArrowSearch(preset);
-        search.arrive(Machine.boot(preset.bounds()), List.of());
+        search.enqueueIfNew(Machine.boot(preset.bounds()), List.of());
         for (int i = 0; i < states && !search.queue.isEmpty(); i++) {
             search.expand(search.queue.remove());
         }
         return List.copyOf(search.shortest.values());
     }
 
+    /** Takes each step that the state allows. */
     private void expand(Node node) {
-        for (Op op : alphabet) {
+        for (Op op : operations) {
             if (op.guard(node.machine()) == null) {
                 take(node, op);
             }
         }
     }
 
+    /** Takes one step, and keeps its trace for each arrow that this operation has not taken before. */
     private void take(Node node, Op op) {
         Machine after = op.step(node.machine()).machine();
         if (after == node.machine()) {
@@ -84,13 +96,13 @@ final class ArrowSearch {
         }
         List<Op> steps = new ArrayList<>(node.steps());
         steps.add(op);
-        for (Arrow arrow : node.projection().arrowsTo(arrive(after, steps))) {
-            shortest.putIfAbsent(new Taken(arrow, op.getClass()), new ArrowTrace(arrow, preset, steps));
+        for (Arrow arrow : node.projection().arrowsTo(enqueueIfNew(after, steps))) {
+            shortest.putIfAbsent(new ArrowByOperation(arrow, op.getClass()), new ArrowTrace(arrow, preset, steps));
         }
     }
 
     /** Queues a state if it is new, and returns its projection. */
-    private Projection arrive(Machine m, List<Op> steps) {
+    private Projection enqueueIfNew(Machine m, List<Op> steps) {
         boolean contpte = preset.bounds().cont() > 0;
         Projection projection = contpte ? Projection.of(m, implementation.words(m)) : Projection.of(m);
         if (visited.add(new Visited(m, projection.in(Diagram.CONTPTE)))) {

@@ -18,8 +18,12 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * The arrows of all diagrams, with a shortest trace for each operation that takes one. The search for them takes
- * a CPU minute, so its result is kept in {@value #FILE}.
+ * The arrows of all state diagrams. For each arrow, and each operation that can take it, there is a shortest
+ * {@link ArrowTrace} as proof and example.
+ *
+ * <p>The {@link ArrowSearch} takes a CPU minute, so its result is kept in the resource {@value #FILE}. After a header,
+ * each line of that file has three fields, separated by tabs: the arrow, the preset, and the steps with "; " between
+ * them.
  */
 public final class ArrowTraces {
     /** The name of the resource. */
@@ -28,7 +32,10 @@ public final class ArrowTraces {
     /** How many states of each preset the search for {@value #FILE} expands. */
     public static final int STATES = 10_000;
 
-    /** The diagrams describe arm64. A trace for SPARC is used only where arm64 has none. */
+    /**
+     * Orders the traces of one arrow, best first. The diagrams describe arm64, so a trace for SPARC ADI is used only
+     * where arm64 has none. Otherwise the shorter is better.
+     */
     static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::adi)
             .thenComparingInt(trace -> trace.steps().size());
 
@@ -59,6 +66,7 @@ public final class ArrowTraces {
         for (String line :
                 Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
             String[] fields = line.split("\t");
+            Arrow arrow = Arrow.parse(fields[0]);
             Preset preset = presets.computeIfAbsent(fields[1], Presets::get);
             Map<String, Op> alphabet = alphabets.computeIfAbsent(preset.name(), unused -> operationsByText(preset));
             List<Op> steps = new ArrayList<>();
@@ -70,7 +78,7 @@ public final class ArrowTraces {
                 }
                 steps.add(op);
             }
-            recorded.add(new ArrowTrace(Arrow.parse(fields[0]), preset, steps));
+            recorded.add(new ArrowTrace(arrow, preset, steps));
         }
         return recorded;
     }
@@ -79,6 +87,7 @@ public final class ArrowTraces {
         return preset.alphabet().stream().flatMap(List::stream).collect(Collectors.toMap(OpText::of, op -> op));
     }
 
+    /** Keeps a trace unless a better one is known for its arrow and operation. */
     private void add(ArrowTrace trace) {
         traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(Comparator.comparingInt(Ops.KINDS::indexOf)))
                 .merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));

@@ -19,9 +19,15 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A machine as the diagrams see it: the {@link DiagramState} of each PTE, page, swap slot and block. */
+/**
+ * A state of the machine as the diagrams see it. Each PTE, page, swap slot and block is reduced to the box that it is
+ * in, which is a {@link DiagramState}. An object has taken an {@link Arrow} in a step if its box differs between the
+ * projections before and after.
+ */
 public final class Projection {
-    /** In the same order for all machines of one size. An object that its diagram leaves out has null. */
+    /**
+     * The box of each object, or null if no box applies. All machines of one size list their objects in the same order.
+     */
     private final List<@Nullable DiagramState> states = new ArrayList<>();
 
     private Projection() {}
@@ -31,30 +37,35 @@ public final class Projection {
         Projection projection = new Projection();
         for (MmId mm : m.bounds().mmIds()) {
             for (Va va : m.bounds().vaIds()) {
-                projection.states.add(m.alive(mm) ? pte(m.mm(mm), va) : DiagramState.PTE_NONE);
+                projection.states.add(m.alive(mm) ? pteState(m.mm(mm), va) : DiagramState.PTE_NONE);
                 projection.states.add(m.alive(mm) ? placeOfTags(m, mm, va) : null);
             }
         }
         for (Pfn frame : m.bounds().pfns()) {
-            projection.states.add(page(m, frame));
-            if (Objects.equals(frame, m.blockAround(frame))) {
-                projection.states.add(tagStorage(m, frame));
+            projection.states.add(pageState(m, frame));
+            boolean startsTagStorageBlock = Objects.equals(frame, m.blockAround(frame));
+            if (startsTagStorageBlock) {
+                projection.states.add(tagStorageState(m, frame));
             }
         }
         for (SlotId slot : m.bounds().slotIds()) {
-            projection.states.add(slot(m, slot));
-            projection.states.add(savedTags(m, slot));
+            projection.states.add(slotState(m, slot));
+            projection.states.add(savedTagsState(m, slot));
         }
         return projection;
     }
 
-    /** Projects a machine with contpte onto every diagram, given the implementation's {@code Implementation.words}. */
+    /**
+     * Projects a machine with contpte onto every diagram.
+     *
+     * @param rawPtes the implementation's PTEs, by process and address, such as {@code "A v0"}
+     */
     public static Projection of(Machine m, Map<String, Long> rawPtes) {
         Projection projection = of(m);
         int size = m.bounds().cont();
         for (MmId mm : m.bounds().mmIds()) {
             for (int first = 0; first + size <= m.bounds().vas(); first += size) {
-                projection.states.add(contpte(m, mm, m.bounds().vaIds().subList(first, first + size), rawPtes));
+                projection.states.add(contpteState(m, mm, m.bounds().vaIds().subList(first, first + size), rawPtes));
             }
         }
         return projection;
@@ -70,6 +81,7 @@ public final class Projection {
     /** Whether the implementation has set {@code PTE_CONT} in some, but not all, PTEs of an address's contpte block. */
     public static boolean isTorn(RecordedRun.Frame frame, MmId mm, Va va) {
         int size = frame.spec().machine().bounds().cont();
+        // The size of a block is a power of two, so this rounds down to the start of the block.
         int first = va.index() & -size;
         long marked = IntStream.range(first, first + size)
                 .mapToLong(index -> frame.implOnly().words().getOrDefault(mm + " v" + index, PteCodec.NONE))
@@ -102,8 +114,8 @@ public final class Projection {
         return found;
     }
 
-    private static DiagramState pte(Mm mm, Va va) {
-        // The model has already dropped the stale swap entry that Linux keeps until it sets the PTE.
+    private static DiagramState pteState(Mm mm, Va va) {
+        // While a swap-in fault installs its page, Linux still has the swap entry. The model has already dropped it.
         if (mm.call() instanceof Call.Installing fault && fault.va().equals(va)) {
             return DiagramState.PTE_SWAP;
         }
@@ -117,7 +129,10 @@ public final class Projection {
         return pte instanceof Pte.Swap ? DiagramState.PTE_SWAP : DiagramState.PTE_MIGRATION;
     }
 
-    /** Null unless the address has tags, and a present PTE or a swap entry. */
+    /**
+     * Whether the tags of an address are in its page, saved, or both. Null if it has no tags, or neither a present PTE
+     * nor a swap entry.
+     */
     private static @Nullable DiagramState placeOfTags(Machine m, MmId mm, Va va) {
         Pte pte = m.mm(mm).ptes().get(va);
         if (pte instanceof Pte.Present present) {
@@ -138,7 +153,7 @@ public final class Projection {
     }
 
     /** Null for a frame that is offline, whose flags the model does not keep. */
-    private static @Nullable DiagramState page(Machine m, Pfn frame) {
+    private static @Nullable DiagramState pageState(Machine m, Pfn frame) {
         if (m.free(frame)) {
             return DiagramState.PAGE_FREE;
         }
@@ -152,7 +167,7 @@ public final class Projection {
         };
     }
 
-    private static DiagramState slot(Machine m, SlotId slot) {
+    private static DiagramState slotState(Machine m, SlotId slot) {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
         }
@@ -162,7 +177,7 @@ public final class Projection {
         return m.cachedAt(slot) != null || m.claimed(slot) ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
     }
 
-    private static DiagramState savedTags(Machine m, SlotId slot) {
+    private static DiagramState savedTagsState(Machine m, SlotId slot) {
         if (!m.tagStore().saved().has(slot)) {
             return DiagramState.SAVED_NONE;
         }
@@ -173,7 +188,7 @@ public final class Projection {
         };
     }
 
-    private static DiagramState tagStorage(Machine m, Pfn block) {
+    private static DiagramState tagStorageState(Machine m, Pfn block) {
         if (!m.users(block).isEmpty()) {
             return DiagramState.BLOCK_TAGS;
         }
@@ -183,8 +198,8 @@ public final class Projection {
         return m.empty(block) ? DiagramState.BLOCK_FREE : DiagramState.BLOCK_DATA;
     }
 
-    /** Null while a PMD maps the block. */
-    private static @Nullable DiagramState contpte(Machine m, MmId mm, List<Va> block, Map<String, Long> rawPtes) {
+    /** The first mapped PTE of a block decides. Null while a PMD maps the block. */
+    private static @Nullable DiagramState contpteState(Machine m, MmId mm, List<Va> block, Map<String, Long> rawPtes) {
         if (m.alive(mm) && m.mm(mm).leafOf(block.get(0)) != null) {
             return null;
         }

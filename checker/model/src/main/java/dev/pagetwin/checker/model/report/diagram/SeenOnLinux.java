@@ -14,6 +14,7 @@ import java.util.TreeSet;
  * @param programs for each sighting, the shortest calls that showed it, separated by semicolons
  */
 public record SeenOnLinux(String kernel, Map<Sighting, String> programs) {
+    /** The first line of the file, up to the kernel's version. Each further line has these three fields. */
     private static final String HEADER = "arrow\toperation\tcalls, recorded by pagetwin linux conform --record on ";
 
     /** Reads the {@link #text} of a recording. */

@@ -28,21 +28,33 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Renders a run as one screen in one HTML file: the verdict, the steps, and the hook calls, state and source of the
- * selected step. The template has everything but the state, which {@code cex.js} draws from {@link StateData}.
+ * Renders a run as one self-contained HTML page. The page has the verdict and the list of steps. When the reader
+ * selects a step, it shows that step's hook calls, the state before and after it, and the design's source.
+ *
+ * <p>This class collects the values for the template {@code cex}, which lays out everything but the state. The script
+ * {@code cex.js} draws the state from the JSON of {@link StateData}.
  */
 public final class CexPage {
-    /** More would push the hook calls out of view. The table of the state marks the others too. */
+    /** More differences would push the hook calls out of view. The table of the state marks them all. */
     private static final int DIFFERENCES_SHOWN = 3;
 
+    /** A {@link HookText.Row} whose place links to the source. */
     private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
     private final RecordedRun recording;
     private final @Nullable Design design;
     private final SourceExcerpts sources;
+
+    /** The template's values for each step; see {@link #addStep}. */
     private final List<Map<String, Object>> steps = new ArrayList<>();
+
+    /** The operation of each of the {@link #steps}. */
     private final List<Op> ops = new ArrayList<>();
+
+    /** The lines of advice, each split into plain text and links to the source. */
     private final List<List<Piece>> advice = new ArrayList<>();
+
+    /** The template's values, by name. */
     private final Map<String, Object> model = new HashMap<>();
 
     private CexPage(RecordedRun recording, @Nullable Design design) {
@@ -79,11 +91,11 @@ public final class CexPage {
                 "about",
                 CexText.aboutMachine(preset, recording.after(0).spec().machine().bounds())
                         .entrySet());
-        steps.forEach(page::addTaken);
+        steps.forEach(page::addPassingStep);
         return page;
     }
 
-    /** Adds lines above the source. The first place that any advice names is shown and marked at first. */
+    /** Adds lines above the source. The page opens at the first source location that any of them names. */
     public CexPage withAdvice(List<String> lines) {
         lines.forEach(line -> advice.add(sources.link(line.strip())));
         return this;
@@ -95,7 +107,7 @@ public final class CexPage {
         return this;
     }
 
-    /** Makes this the live page, by the HTML of a server's controls. */
+    /** Adds the HTML of the controls with which {@code show --serve} lets the reader choose the next step. */
     public CexPage withControls(String controls) {
         model.put("controls", controls);
         return this;
@@ -131,18 +143,14 @@ public final class CexPage {
         model.put("failure", true);
         model.put("title", FailureSentence.of(cex));
         model.put("replay", replay);
-        model.put("warning", warning(failure));
+        model.put("warning", replayWarning(failure));
         Map<String, String> sentences = CexText.sentences(cex);
         model.put(
                 "broken",
                 failure.broken().stream()
                         .map(rule -> Map.entry(rule, sentences.getOrDefault(rule, "")))
                         .toList());
-        // The step's own line has a wrong result, and the first sentence an exception.
-        List<Difference> differences = failure.differences().stream()
-                .skip(CrashPlace.text(failure) == null ? 0 : 1)
-                .filter(difference -> !difference.isResult())
-                .toList();
+        List<Difference> differences = CexText.differencesToList(failure);
         model.put(
                 "differences",
                 differences.stream()
@@ -154,7 +162,7 @@ public final class CexPage {
     }
 
     /** Says so if the states are not those of the failure; otherwise empty. */
-    private String warning(Divergence recorded) {
+    private String replayWarning(Divergence recorded) {
         if (design == null) {
             return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
         }
@@ -166,6 +174,7 @@ public final class CexPage {
                 + ".";
     }
 
+    /** Adds the file's own description, the reasons for the broken rules, and the size of the machine. */
     private void addBackground(Counterexample cex) {
         // The title and the description of a new file only repeat its steps.
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
@@ -176,43 +185,48 @@ public final class CexPage {
         model.put("about", CexText.about(cex).entrySet());
     }
 
+    /**
+     * Adds the steps up to the failure, then those of the progress check, then those that show the failure to the
+     * program.
+     */
     private void addSteps(Counterexample cex) {
         int failing = cex.steps().size();
-        cex.steps().subList(0, failing - 1).forEach(this::addTaken);
+        cex.steps().subList(0, failing - 1).forEach(this::addPassingStep);
         Counterexample.Step last = cex.steps().get(failing - 1);
         Map<String, Object> failed = addStep(last.op(), callsOfNextStep(), /* fails= */ true);
         String expected = last.result().text();
         String found = cex.divergence().implResult(expected);
-        failed.put("result", found.equals(expected) ? shown(last.result()) : found + ", expected " + expected);
+        failed.put("result", found.equals(expected) ? resultText(last.result()) : found + ", expected " + expected);
 
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
             addStep(later.op(), later.calls(), /* fails= */ false);
         }
-        introduce(failing, "The check of progress goes on:");
+        addHeadingAbove(failing, "The check of progress goes on:");
         Counterexample.End end = cex.end();
         if (end != null && !end.steps().isEmpty()) {
             int first = steps.size();
-            end.steps().forEach(this::addTaken);
-            introduce(first, "The program sees it after these steps:");
+            end.steps().forEach(this::addPassingStep);
+            addHeadingAbove(first, "The program sees it after these steps:");
             steps.get(steps.size() - 1).put("remark", end.harm().words());
         }
     }
 
-    private void introduce(int index, String heading) {
+    /** Puts a heading above the step with this index, if there is such a step. */
+    private void addHeadingAbove(int index, String heading) {
         if (index < steps.size()) {
             steps.get(index).put("heading", heading);
         }
     }
 
-    private void addTaken(Counterexample.Step step) {
-        addStep(step.op(), callsOfNextStep(), /* fails= */ false).put("result", shown(step.result()));
+    private void addPassingStep(Counterexample.Step step) {
+        addStep(step.op(), callsOfNextStep(), /* fails= */ false).put("result", resultText(step.result()));
     }
 
-    private static String shown(Result result) {
+    private static String resultText(Result result) {
         return result.equals(Result.OK) ? "" : result.text();
     }
 
-    /** Null if the calls were not recorded. */
+    /** The hook calls of the step that is added next; null if they were not recorded. */
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
         boolean hasFrame = number > recording.firstStep() && number <= recording.lastStep();
@@ -221,12 +235,13 @@ public final class CexPage {
                 : recording.calls().get(number);
     }
 
+    /** Adds a step, and returns its values so that the caller can set more. */
     private Map<String, Object> addStep(Op op, @Nullable TracedStep calls, boolean fails) {
         List<HookRow> hooks = new ArrayList<>();
-        for (HookText.Row row : HookText.rows(
-                calls == null ? TracedStep.EMPTY : calls, recording.focus(), recording.divergence(), fails)) {
+        TracedStep knownCalls = calls == null ? TracedStep.EMPTY : calls;
+        for (HookText.Row row : HookText.rows(knownCalls, recording.focus(), recording.divergence(), fails)) {
             List<Piece> place = row.byUser() ? sources.link(row.place()) : List.of(Piece.plain(row.place()));
-            hooks.add(new HookRow(row.nested(), row.text().startsWith("... "), row.text(), place));
+            hooks.add(new HookRow(row.nested(), row.isGap(), row.text(), place));
         }
         String name = Ops.kindOf(op).name();
         ops.add(op);
@@ -234,7 +249,7 @@ public final class CexPage {
         step.put("n", steps.size() + 1);
         step.put("line", OpText.of(op));
         step.put("op", name);
-        step.put("args", OpText.brief(op).substring(name.length()).strip());
+        step.put("args", OpText.briefArgs(op));
         step.put("phrase", OpText.phrase(op));
         step.put("function", Ops.kindOf(op).kernelFunction());
         step.put("fails", fails);

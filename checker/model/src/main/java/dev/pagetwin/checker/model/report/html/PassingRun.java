@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Steps on which the specification and the reference implementation agree, for the page that shows counterexamples. */
+/**
+ * Steps on which the specification and the reference implementation agree, shown on the same kind of page as a
+ * counterexample.
+ */
 public record PassingRun(Preset preset, List<Counterexample.Step> steps, RecordedRun recording) {
     /**
      * Runs the operations in lockstep.

@@ -1,141 +1,215 @@
 package dev.pagetwin.checker.model.report.html;
 
+import java.util.function.ToDoubleFunction;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Generic SVG charts. */
+/**
+ * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
+ * to screen readers.
+ */
 public final class Plots {
-    private static final double ROW = 16;
-    private static final double NAMES = 230;
-    private static final double ROOM = 560;
+    // All sizes are in pixels. Bar charts:
+    private static final double ROW_HEIGHT = 16;
+    private static final double BAR_HEIGHT = 11;
+    private static final double NAMES_WIDTH = 230;
+    private static final double LONGEST_BAR = 560;
+    private static final double VALUE_WIDTH = 90;
+    private static final double PAIR_OF_VALUES_WIDTH = 110;
+
+    // Grids:
+    private static final double CELL_SIZE = 15;
+    private static final double GRID_LEFT = 190;
+    private static final double GRID_TOP = 20;
+
+    // Line charts: the area within the axes, and the margins around it.
+    private static final double CHART_WIDTH = 760;
+    private static final double CHART_HEIGHT = 220;
+    private static final double CHART_LEFT = 70;
+    private static final double CHART_RIGHT = 150;
+    private static final double CHART_TOP = 16;
+    private static final double CHART_BOTTOM = 34;
+
+    /** The height of a line of text. Text is placed by its baseline, which lies this far below the top of its row. */
+    private static final int TEXT_HEIGHT = 11;
+
+    /** The space between a name and the bar, cell or axis that it names. */
+    private static final double NAME_GAP = 6;
+
+    /** The space between a bar and its value. */
+    private static final double VALUE_GAP = 5;
+
+    /** The space above a bar, and at the edge of a chart. */
+    private static final double PADDING = 2;
+
+    /** A grid has a number above every fifth column. */
+    private static final int COLUMNS_PER_NUMBER = 5;
+
+    /** With more curves than this, their names would cover each other. */
+    private static final int MAX_NAMED_CURVES = 12;
 
     private Plots() {}
 
     /**
-     * A grid cell.
+     * A cell of a grid.
      *
-     * @param style hit, miss or never
+     * @param style its CSS class
      * @param sign a symbol, so that meaning does not depend on colour alone
+     * @param title its tooltip
      */
-    record Cell(String style, String sign, String title) {}
+    record Cell(String style, String sign, String title) {
+        /** Something that has happened. */
+        static Cell hit(String title) {
+            return new Cell("hit", "", title);
+        }
 
-    /** A bar chart on a log scale. Zero is labelled "never". */
+        /** Something that could have happened, and did not. */
+        static Cell missed(String title) {
+            return new Cell("miss", "!", title);
+        }
+
+        /** Something that cannot happen. */
+        static Cell impossible(String title) {
+            return new Cell("never", "-", title);
+        }
+    }
+
+    /** A value before and after a change. */
+    record BeforeAndAfter(long before, long after) {}
+
+    /** A bar chart on a log scale, with a row for each value. Zero is labelled "never". */
     static String bars(String label, Map<String, Long> values) {
-        Svg svg = new Svg(NAMES + ROOM + 90, ROW * Math.max(1, values.size()) + 4, label);
-        double max =
-                Math.log10(1 + values.values().stream().mapToLong(n -> n).max().orElse(1));
-        double y = 2;
-        for (Map.Entry<String, Long> e : values.entrySet()) {
-            long n = e.getValue();
-            double width = max == 0 ? 0 : ROOM * Math.log10(1 + n) / max;
-            svg.text("", NAMES - 6, y + 11, "end", e.getKey());
-            svg.rect("bar-a", NAMES, y + 2, width, ROW - 5, e.getKey() + ": " + grouped(n));
-            svg.text(n == 0 ? "" : "dim", NAMES + width + 5, y + 11, "start", n == 0 ? "never" : grouped(n));
-            y += ROW;
+        Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + VALUE_WIDTH, heightOfRows(values.size()), label);
+        long highest = values.values().stream().mapToLong(Long::longValue).max().orElse(1);
+        double max = Math.log10(1 + highest);
+        double top = PADDING;
+        for (Map.Entry<String, Long> row : values.entrySet()) {
+            long value = row.getValue();
+            double width = max == 0 ? 0 : LONGEST_BAR * Math.log10(1 + value) / max;
+            double baseline = top + TEXT_HEIGHT;
+            svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", row.getKey());
+            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, width, BAR_HEIGHT, row.getKey() + ": " + grouped(value));
+            String valueText = value == 0 ? "never" : grouped(value);
+            svg.text(value == 0 ? "" : "dim", NAMES_WIDTH + width + VALUE_GAP, baseline, "start", valueText);
+            top += ROW_HEIGHT;
         }
         return svg.done();
     }
 
-    /** A bar chart of pairs on a log scale: an outline for the first value, a filled bar for the second. */
-    static String pairs(String label, Map<String, long[]> values) {
-        long max = values.values().stream()
-                .mapToLong(pair -> Math.max(pair[0], pair[1]))
+    /** A bar chart on a log scale. Each row has an outline for the value before, and a filled bar for that after. */
+    static String pairs(String label, Map<String, BeforeAndAfter> values) {
+        long highest = values.values().stream()
+                .mapToLong(pair -> Math.max(pair.before(), pair.after()))
                 .max()
                 .orElse(1);
-        double scale = ROOM / Math.log10(1 + Math.max(1, max));
-        Svg svg = new Svg(NAMES + ROOM + 110, ROW * Math.max(1, values.size()) + 4, label);
-        double[] y = {2};
-        values.forEach((name, pair) -> {
-            double outer = scale * Math.log10(1 + pair[0]);
-            svg.text("", NAMES - 6, y[0] + 11, "end", name);
-            double inner = scale * Math.log10(1 + pair[1]);
-            svg.rect("bar-a", NAMES, y[0] + 2, inner, ROW - 5, name + ": " + grouped(pair[1]));
-            svg.rect("bar-b", NAMES, y[0] + 2, outer, ROW - 5, "");
-            svg.text(
-                    "dim",
-                    NAMES + Math.max(outer, inner) + 5,
-                    y[0] + 11,
-                    "start",
-                    grouped(pair[0]) + " → " + grouped(pair[1]));
-            y[0] += ROW;
-        });
+        double scale = LONGEST_BAR / Math.log10(1 + Math.max(1, highest));
+        Svg svg = new Svg(NAMES_WIDTH + LONGEST_BAR + PAIR_OF_VALUES_WIDTH, heightOfRows(values.size()), label);
+        double top = PADDING;
+        for (Map.Entry<String, BeforeAndAfter> row : values.entrySet()) {
+            String name = row.getKey();
+            BeforeAndAfter pair = row.getValue();
+            double outline = scale * Math.log10(1 + pair.before());
+            double filled = scale * Math.log10(1 + pair.after());
+            double baseline = top + TEXT_HEIGHT;
+            svg.text("", NAMES_WIDTH - NAME_GAP, baseline, "end", name);
+            svg.rect("bar-a", NAMES_WIDTH, top + PADDING, filled, BAR_HEIGHT, name + ": " + grouped(pair.after()));
+            svg.rect("bar-b", NAMES_WIDTH, top + PADDING, outline, BAR_HEIGHT, "");
+            String valueText = grouped(pair.before()) + " → " + grouped(pair.after());
+            svg.text("dim", NAMES_WIDTH + Math.max(outline, filled) + VALUE_GAP, baseline, "start", valueText);
+            top += ROW_HEIGHT;
+        }
         return svg.done();
     }
 
-    /** A grid with a name for each row and column. */
-    static String grid(String label, List<String> rows, List<String> columns, List<List<Cell>> cells) {
-        double side = 15;
-        double left = 190;
-        double top = 20;
-        Svg svg = new Svg(left + side * columns.size() + 4, top + side * rows.size() + 4, label);
-        for (int i = 0; i < rows.size(); i++) {
-            double y = top + side * i;
-            svg.text("", left - 6, y + 11, "end", rows.get(i));
-            for (int j = 0; j < columns.size(); j++) {
-                Cell cell = cells.get(i).get(j);
-                double x = left + side * j;
-                svg.rect(cell.style(), x + 1, y + 1, side - 2, side - 2, cell.title());
+    private static double heightOfRows(int rows) {
+        return ROW_HEIGHT * Math.max(1, rows) + 2 * PADDING;
+    }
+
+    /** A grid of cells, which are given row by row. The rows are named, and the columns are numbered. */
+    static String grid(String label, List<String> rowNames, int columns, List<List<Cell>> cells) {
+        double width = GRID_LEFT + CELL_SIZE * columns + 2 * PADDING;
+        double height = GRID_TOP + CELL_SIZE * rowNames.size() + 2 * PADDING;
+        Svg svg = new Svg(width, height, label);
+        for (int row = 0; row < rowNames.size(); row++) {
+            double y = GRID_TOP + CELL_SIZE * row;
+            svg.text("", GRID_LEFT - NAME_GAP, y + TEXT_HEIGHT, "end", rowNames.get(row));
+            for (int column = 0; column < columns; column++) {
+                Cell cell = cells.get(row).get(column);
+                double x = GRID_LEFT + CELL_SIZE * column;
+                // One pixel stays empty on each side.
+                svg.rect(cell.style(), x + 1, y + 1, CELL_SIZE - 2, CELL_SIZE - 2, cell.title());
                 if (!cell.sign().isEmpty()) {
-                    svg.text("", x + side / 2, y + 11, "middle", cell.sign());
+                    svg.text("", x + CELL_SIZE / 2, y + TEXT_HEIGHT, "middle", cell.sign());
                 }
             }
         }
-        for (int j = 4; j < columns.size(); j += 5) {
-            svg.text("dim", left + side * j + side / 2, top - 6, "middle", String.valueOf(j + 1));
+        for (int number = COLUMNS_PER_NUMBER; number <= columns; number += COLUMNS_PER_NUMBER) {
+            double centre = GRID_LEFT + CELL_SIZE * (number - 1) + CELL_SIZE / 2;
+            svg.text("dim", centre, GRID_TOP - NAME_GAP, "middle", String.valueOf(number));
         }
         return svg.done();
     }
 
-    /** A line chart with labelled curves; both axes start at zero. */
-    public static String curves(String label, String across, String up, Map<String, List<double[]>> curves) {
-        double width = 760;
-        double height = 220;
-        double left = 70;
-        double top = 16;
-        double right = 150;
-        double mostX = maximum(curves, 0);
-        double mostY = maximum(curves, 1);
-        Svg svg = new Svg(left + width + right, top + height + 34, label);
-        svg.line("axis", left, top, left, top + height);
-        svg.line("axis", left, top + height, left + width, top + height);
-        svg.text("dim", left - 6, top + 8, "end", grouped(Math.round(mostY)));
-        svg.text("dim", left - 6, top + height, "end", "0");
-        svg.text("dim", left + 4, top - 4, "start", up);
-        svg.text("dim", left + width, top + height + 14, "end", Svg.number(mostX));
-        svg.text("dim", left, top + height + 14, "middle", "0");
-        svg.text("dim", left + width / 2, top + height + 28, "middle", across);
-        Map<Long, String> ends = new TreeMap<>();
+    /** A line chart with a named curve for each list of points. Both axes start at zero. */
+    public static String curves(String label, String xTitle, String yTitle, Map<String, List<Point>> curves) {
+        double maxX = maximum(curves, Point::x);
+        double maxY = maximum(curves, Point::y);
+        Svg svg = new Svg(CHART_LEFT + CHART_WIDTH + CHART_RIGHT, CHART_TOP + CHART_HEIGHT + CHART_BOTTOM, label);
+        drawAxes(svg, xTitle, yTitle, maxX, maxY);
+        Set<Long> usedTextRows = new HashSet<>();
         curves.forEach((name, points) -> {
-            List<double[]> placed = new ArrayList<>();
-            points.forEach(p ->
-                    placed.add(new double[] {left + width * p[0] / mostX, top + height - height * p[1] / mostY}));
-            svg.polyline("line", placed);
-            if (!placed.isEmpty() && curves.size() <= 12) {
-                double[] end = placed.get(placed.size() - 1);
-                long y = Math.round(end[1]);
-                while (ends.containsKey(y / 11)) {
-                    y -= 11;
-                }
-                ends.put(y / 11, name);
-                svg.text("", end[0] + 4, y + 3, "start", name);
+            List<Point> pixels = points.stream()
+                    .map(point -> new Point(
+                            CHART_LEFT + CHART_WIDTH * point.x() / maxX,
+                            CHART_TOP + CHART_HEIGHT - CHART_HEIGHT * point.y() / maxY))
+                    .toList();
+            svg.polyline("line", pixels);
+            if (!pixels.isEmpty() && curves.size() <= MAX_NAMED_CURVES) {
+                drawName(svg, name, pixels.get(pixels.size() - 1), usedTextRows);
             }
         });
         return svg.done();
     }
 
-    private static double maximum(Map<String, List<double[]>> curves, int axis) {
-        double max = curves.values().stream()
-                .flatMap(List::stream)
-                .mapToDouble(p -> p[axis])
-                .max()
-                .orElse(0);
+    /** Draws each axis with its title, 0 and its highest value. The small offsets move a text clear of the axis. */
+    private static void drawAxes(Svg svg, String xTitle, String yTitle, double maxX, double maxY) {
+        double bottom = CHART_TOP + CHART_HEIGHT;
+        double right = CHART_LEFT + CHART_WIDTH;
+        svg.line("axis", CHART_LEFT, CHART_TOP, CHART_LEFT, bottom);
+        svg.line("axis", CHART_LEFT, bottom, right, bottom);
+
+        svg.text("dim", CHART_LEFT - NAME_GAP, CHART_TOP + 8, "end", grouped(Math.round(maxY)));
+        svg.text("dim", CHART_LEFT - NAME_GAP, bottom, "end", "0");
+        svg.text("dim", CHART_LEFT + 4, CHART_TOP - 4, "start", yTitle);
+
+        svg.text("dim", right, bottom + 14, "end", Svg.number(maxX));
+        svg.text("dim", CHART_LEFT, bottom + 14, "middle", "0");
+        svg.text("dim", CHART_LEFT + CHART_WIDTH / 2, bottom + 28, "middle", xTitle);
+    }
+
+    /** Writes the name of a curve beside its end, or in the next free row of text above. */
+    private static void drawName(Svg svg, String name, Point end, Set<Long> usedTextRows) {
+        long y = Math.round(end.y());
+        while (usedTextRows.contains(y / TEXT_HEIGHT)) {
+            y -= TEXT_HEIGHT;
+        }
+        usedTextRows.add(y / TEXT_HEIGHT);
+        svg.text("", end.x() + 4, y + 3, "start", name);
+    }
+
+    /** The highest coordinate of any point; 1 instead of 0, so that it can be divided by. */
+    private static double maximum(Map<String, List<Point>> curves, ToDoubleFunction<Point> coordinate) {
+        double max = curves.values().stream().flatMap(List::stream).mapToDouble(coordinate).max().orElse(0);
         return max == 0 ? 1 : max;
     }
 
-    static String grouped(long n) {
-        return String.format(Locale.ROOT, "%,d", n);
+    /** A number with commas between its thousands. */
+    static String grouped(long number) {
+        return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -23,7 +23,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Builds the HTML report of each command. Timing-dependent sections come last. */
+/**
+ * Builds the HTML reports of {@code hunt}, {@code check} and {@code explore}. A report is a list of {@link Section}s,
+ * each with a title, a note, a chart, and the headings and rows of a table. Any part but the title may be empty. A
+ * heading that begins with {@code >} aligns its column to the right.
+ *
+ * <p>Each {@code of} method takes the links to the pages of the counterexamples that were {@code found}. Sections that
+ * depend on timing come last.
+ */
 public final class RunPages {
     private RunPages() {}
 
@@ -32,14 +39,14 @@ public final class RunPages {
     /** The HTML report of a search for seeded bugs. */
     public static RunPage of(HuntReport report, List<Found> found, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
-        sections.add(lengths(report));
-        sections.add(stepsToDetect(report));
-        speed(sections, throughput, "steps per second");
+        sections.add(lengthsSection(report));
+        sections.add(stepsToDetectSection(report));
+        addThroughputSection(sections, throughput, "steps per second");
         return new RunPage("hunt", report.sentence(), List.of("seed " + report.seed()), found, sections, report.json());
     }
 
-    private static Section lengths(HuntReport report) {
-        Map<String, long[]> pairs = new LinkedHashMap<>();
+    private static Section lengthsSection(HuntReport report) {
+        Map<String, Plots.BeforeAndAfter> pairs = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (HuntReport.Row row : report.rows()) {
             SeededBug bug = row.caught().bug();
@@ -48,7 +55,7 @@ public final class RunPages {
             long length = cex == null ? 0 : cex.steps().size();
             long before = row.caught().found().size();
             if (cex != null) {
-                pairs.put(bug.id(), new long[] {before, length});
+                pairs.put(bug.id(), new Plots.BeforeAndAfter(before, length));
             }
             rows.add(List.of(
                     bug.id(),
@@ -68,7 +75,7 @@ public final class RunPages {
                 rows);
     }
 
-    private static Section stepsToDetect(HuntReport report) {
+    private static Section stepsToDetectSection(HuntReport report) {
         Map<String, Long> steps = new LinkedHashMap<>();
         report.rows()
                 .forEach(row -> steps.put(row.caught().bug().id(), row.caught().steps()));
@@ -85,12 +92,12 @@ public final class RunPages {
     /** The HTML report of {@code check}. */
     public static RunPage of(CheckReport report, List<Found> found, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
-        sections.add(properties(report.coverage().preconditions()));
-        sections.add(operations(report.coverage()));
-        sections.add(races(report.coverage().races()));
-        sections.add(caught(report));
-        sections.add(presets(report));
-        speed(sections, throughput, "steps per second");
+        sections.add(propertiesSection(report.coverage().preconditions()));
+        sections.add(operationsSection(report.coverage()));
+        sections.add(racesSection(report.coverage().races()));
+        sections.add(replaySection(report));
+        sections.add(presetsSection(report));
+        addThroughputSection(sections, throughput, "steps per second");
 
         List<String> notes = new ArrayList<>();
         notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.limit());
@@ -99,22 +106,22 @@ public final class RunPages {
         return new RunPage("check", report.sentence(), notes, found, sections, CheckJson.of(report));
     }
 
-    private static Section properties(Map<String, Long> preconditions) {
+    private static Section propertiesSection(Map<String, Long> preconditions) {
         return new Section(
                 "Properties reached",
                 "How often the precondition of each was met (log scale).",
                 Plots.bars("How often the precondition of each property was met", preconditions),
                 List.of("property", ">precondition met"),
-                numbers(preconditions));
+                tableRows(preconditions));
     }
 
-    private static List<List<String>> numbers(Map<String, Long> values) {
+    private static List<List<String>> tableRows(Map<String, Long> values) {
         return values.entrySet().stream()
-                .map(e -> List.of(e.getKey(), Plots.grouped(e.getValue())))
+                .map(entry -> List.of(entry.getKey(), Plots.grouped(entry.getValue())))
                 .toList();
     }
 
-    private static Section operations(Coverage coverage) {
+    private static Section operationsSection(Coverage coverage) {
         Map<String, Long> taken = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         Ops.KINDS.forEach(kind -> {
@@ -134,38 +141,40 @@ public final class RunPages {
                 rows);
     }
 
-    private static Section races(RaceCoverage races) {
+    /** A grid that shows which operations have run while each activity, such as a page's writeback, was in progress. */
+    private static Section racesSection(RaceCoverage races) {
         List<String> rows = InFlight.ALL.stream().map(InFlight::name).toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         List<List<String>> missed = new ArrayList<>();
-        for (int i = 0; i < rows.size(); i++) {
+        for (int activity = 0; activity < rows.size(); activity++) {
             List<Plots.Cell> row = new ArrayList<>();
-            for (int j = 0; j < Ops.KINDS.size(); j++) {
-                RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(i), Ops.KINDS.get(j));
-                long n = races.taken(i, j);
+            for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
+                RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
+                long count = races.taken(activity, operation);
                 String why = ImpossibleRaces.why(race);
-                if (n > 0) {
-                    row.add(new Plots.Cell("hit", "", race + ": " + Plots.grouped(n) + " times"));
+                if (count > 0) {
+                    row.add(Plots.Cell.hit( race + ": " + Plots.grouped(count) + " times"));
                 } else if (why == null) {
-                    row.add(new Plots.Cell("miss", "!", race + ": not reached"));
-                    missed.add(List.of(rows.get(i), Ops.KINDS.get(j).name()));
+                    row.add(Plots.Cell.missed( race + ": not reached"));
+                    missed.add(List.of(rows.get(activity), Ops.KINDS.get(operation).name()));
                 } else {
-                    row.add(new Plots.Cell("never", "-", race + ": impossible: " + why));
+                    row.add(Plots.Cell.impossible( race + ": impossible: " + why));
                 }
             }
             cells.add(row);
         }
-        List<String> columns = Ops.KINDS.stream().map(kind -> kind.name()).toList();
+        
         return new Section(
                 "Race coverage",
                 "A row for each activity in progress, a column for each operation in the order of the table above. Filled: "
                         + "taken; !: not reached; -: known to be impossible.",
-                Plots.grid("Race coverage", rows, columns, cells),
+                Plots.grid("Race coverage", rows, Ops.KINDS.size(), cells),
                 List.of("in flight", "operation not taken, though possible"),
                 missed);
     }
 
-    private static Section caught(CheckReport report) {
+    /** The replayed counterexamples: those that the chosen design fails, or else which seeded bugs they reproduce. */
+    private static Section replaySection(CheckReport report) {
         if (report.replayed().onTarget()) {
             List<List<String>> failures = report.replayed().findings().stream()
                     .map(line -> List.of(line))
@@ -185,7 +194,7 @@ public final class RunPages {
                 "Seeded bugs caught by committed counterexamples", note, "", List.of("bug", "by its file"), rows);
     }
 
-    private static Section presets(CheckReport report) {
+    private static Section presetsSection(CheckReport report) {
         List<List<String>> rows = report.presets().stream()
                 .map(row -> List.of(
                         row.preset(),
@@ -201,17 +210,17 @@ public final class RunPages {
     /** The HTML report of {@code explore}. */
     public static RunPage of(ExploreReport report, List<Found> found, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
-        sections.add(explored(report));
-        sections.add(levels(report));
-        sections.add(properties(report.preconditions()));
-        sections.add(operationCounts(report));
-        speed(sections, throughput, "new states per second");
+        sections.add(statesSection(report));
+        sections.add(depthsSection(report));
+        sections.add(propertiesSection(report.preconditions()));
+        sections.add(operationsByPresetSection(report));
+        addThroughputSection(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
         notes.addAll(report.allNotes());
         return new RunPage("explore", report.sentence(), notes, found, sections, report.json());
     }
 
-    private static Section explored(ExploreReport report) {
+    private static Section statesSection(ExploreReport report) {
         Map<String, Long> states = new LinkedHashMap<>();
         List<List<String>> rows = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
@@ -233,12 +242,12 @@ public final class RunPages {
                 rows);
     }
 
-    private static Section levels(ExploreReport report) {
-        Map<String, List<double[]>> curves = new LinkedHashMap<>();
+    private static Section depthsSection(ExploreReport report) {
+        Map<String, List<Point>> curves = new LinkedHashMap<>();
         for (ExplorationResult row : report.rows()) {
-            List<double[]> points = new ArrayList<>();
+            List<Point> points = new ArrayList<>();
             for (int depth = 0; depth < row.outcome().levels().size(); depth++) {
-                points.add(new double[] {depth, row.outcome().levels().get(depth)});
+                points.add(new Point(depth, row.outcome().levels().get(depth)));
             }
             curves.put(row.question().preset().name(), points);
         }
@@ -250,18 +259,18 @@ public final class RunPages {
                 List.of());
     }
 
-    private static Section operationCounts(ExploreReport report) {
+    private static Section operationsByPresetSection(ExploreReport report) {
         Map<String, Long> totals = new TreeMap<>();
-        report.rows().forEach(row -> row.taken().forEach((name, n) -> totals.merge(name, n, Long::sum)));
+        report.rows().forEach(row -> row.taken().forEach((name, count) -> totals.merge(name, count, Long::sum)));
         List<String> presets = report.rows().stream()
                 .map(row -> row.question().preset().name())
                 .toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
-            Map<String, Long> own = row.taken();
+            
             List<Plots.Cell> line = new ArrayList<>();
             for (String op : totals.keySet()) {
-                line.add(cell(row.question().preset().name(), op, own.get(op)));
+                line.add(operationCell(row.question().preset().name(), op, row.taken().get(op)));
             }
             cells.add(line);
         }
@@ -269,25 +278,26 @@ public final class RunPages {
                 "Operations in each preset",
                 "A column for each operation in the order of the table. Filled: taken; !: enabled but never taken; "
                         + "-: disabled.",
-                Plots.grid("Operations taken in each preset", presets, List.copyOf(totals.keySet()), cells),
+                Plots.grid("Operations taken in each preset", presets, totals.size(), cells),
                 List.of("operation", ">taken"),
-                numbers(totals));
+                tableRows(totals));
     }
 
-    private static Plots.Cell cell(String preset, String op, @Nullable Long n) {
+    /** How often an operation has run in a preset; {@code count} is null if the preset disables it. */
+    private static Plots.Cell operationCell(String preset, String op, @Nullable Long count) {
         String label = op + " in " + preset + ": ";
-        if (n == null) {
-            return new Plots.Cell("never", "-", label + "disabled");
+        if (count == null) {
+            return Plots.Cell.impossible( label + "disabled");
         }
-        return n == 0
-                ? new Plots.Cell("miss", "!", label + "never taken")
-                : new Plots.Cell("hit", "", label + Plots.grouped(n) + " times");
+        return count == 0
+                ? Plots.Cell.missed( label + "never taken")
+                : Plots.Cell.hit( label + Plots.grouped(count) + " times");
     }
 
     // ---- shared
 
-    private static void speed(List<Section> sections, Throughput throughput, String unit) {
-        Map<String, List<double[]>> rates = throughput.rates();
+    private static void addThroughputSection(List<Section> sections, Throughput throughput, String unit) {
+        Map<String, List<Point>> rates = throughput.rates();
         if (!rates.isEmpty()) {
             sections.add(new Section(
                     "Throughput over time",

@@ -19,25 +19,37 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Collects the places that a report names, such as {@code BySlot.java:21}, and reads the source lines around them. */
+/**
+ * Supplies the source pane of a {@link CexPage}. The page passes each of its texts through {@link #link}, which turns
+ * every <em>place</em> in it, such as {@code BySlot.java:21}, into a link. In the end, {@link #read} finds the files
+ * and returns the lines around those places.
+ */
 final class SourceExcerpts {
+    /** A Java file, perhaps with directories (group 1), and perhaps a line (group 2). */
     private static final Pattern PLACE = Pattern.compile("((?:[\\w-]+/)*[\\w$]+\\.java)(?::([0-9]{1,9}))?");
 
     /** The lines on each side of a place: together about one screen. */
-    private static final int CONTEXT = 20;
+    private static final int CONTEXT_LINES = 20;
 
     /** The lines that are shown of a file which is named without a line. */
-    private static final int WITHOUT_LINE = 200;
+    private static final int LINES_OF_WHOLE_FILE = 200;
 
-    /** Gradle's {@code build/classes/java/main} is this far below its project. */
+    /**
+     * How many parents of a class path entry are tried. Gradle's {@code build/classes/java/main} is this far below its
+     * project.
+     */
     private static final int LEVELS_UP = 4;
 
+    /** The line of a place that names only a file. */
+    private static final int NO_LINE = 0;
+
+    /** Where a project may keep its sources. */
     private static final List<String> SOURCE_ROOTS = List.of("", "src/main/java", "src/test/java", "src");
 
-    /** A piece of text. If it is a place, it has that place's file and line; the line is 0 if it names none. */
+    /** A piece of text. If it is a place, it has that place's file and line. Otherwise its file is empty. */
     record Piece(String text, String file, int line) {
         static Piece plain(String text) {
-            return new Piece(text, "", 0);
+            return new Piece(text, "", NO_LINE);
         }
     }
 
@@ -48,6 +60,8 @@ final class SourceExcerpts {
     record Excerpt(String file, String origin, List<Line> lines) {}
 
     private final @Nullable Design design;
+
+    /** The lines that have been linked, by file. */
     private final Map<String, NavigableSet<Integer>> linesByFile = new LinkedHashMap<>();
 
     SourceExcerpts(@Nullable Design design) {
@@ -61,7 +75,7 @@ final class SourceExcerpts {
         for (Matcher place = PLACE.matcher(text); place.find(); end = place.end()) {
             String file = String.valueOf(place.group(1));
             String digits = place.group(2);
-            int line = digits == null ? 0 : Integer.parseInt(digits);
+            int line = digits == null ? NO_LINE : Integer.parseInt(digits);
             linesByFile.computeIfAbsent(file, name -> new TreeSet<>()).add(line);
             pieces.add(Piece.plain(text.substring(end, place.start())));
             pieces.add(new Piece(place.group(), file, line));
@@ -97,8 +111,9 @@ final class SourceExcerpts {
         int previous = 0;
         for (int number = 1; number <= text.size(); number++) {
             boolean isNear =
-                    !places.subSet(number - CONTEXT, number + CONTEXT + 1).isEmpty();
-            if (isNear || places.contains(0) && number <= WITHOUT_LINE) {
+                    !places.subSet(number - CONTEXT_LINES, number + CONTEXT_LINES + 1).isEmpty();
+            boolean isInOpening = places.contains(NO_LINE) && number <= LINES_OF_WHOLE_FILE;
+            if (isNear || isInOpening) {
                 lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), number > previous + 1));
                 previous = number;
             }
@@ -106,9 +121,20 @@ final class SourceExcerpts {
         return new Excerpt(file, path.toString(), lines);
     }
 
-    /** A class file names neither the directory nor the package of its source, so this tries the usual layouts. */
+    /**
+     * Looks for a source file; null if it is not found. A stack frame has only the file's name, so for a user's design
+     * this tries:
+     *
+     * <ol>
+     *   <li>the directories from which the design was compiled;
+     *   <li>each entry of its class path, the working directory, and their parents, with each of the
+     *       {@link #SOURCE_ROOTS} and the packages of the design's classes.
+     * </ol>
+     *
+     * <p>A file of pagetwin is looked for in the same way, starting from the checkout.
+     */
     private @Nullable Path find(String file) {
-        List<Path> starts = new ArrayList<>();
+        List<Path> startDirectories = new ArrayList<>();
         Set<String> packages = new LinkedHashSet<>();
         DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
         if (!origin.classes().isEmpty() && !file.contains("/")) {
@@ -117,18 +143,18 @@ final class SourceExcerpts {
                     return directory.resolve(file);
                 }
             }
-            starts.addAll(origin.classpath());
+            startDirectories.addAll(origin.classpath());
             for (Class<?> loaded : origin.classes()) {
                 for (Class<?> type = loaded; type != null; type = type.getSuperclass()) {
                     packages.add(type.getPackageName().replace('.', '/'));
                 }
             }
         } else {
-            starts.add(Path.of(System.getProperty("pagetwin.root", "")));
+            startDirectories.add(Path.of(System.getProperty("pagetwin.root", "")));
         }
-        starts.add(Path.of(""));
+        startDirectories.add(Path.of(""));
         packages.add("");
-        for (Path start : starts) {
+        for (Path start : startDirectories) {
             Path directory = start.toAbsolutePath().normalize();
             for (int level = 0; level <= LEVELS_UP && directory != null; level++) {
                 Path found = findIn(directory, packages, file);

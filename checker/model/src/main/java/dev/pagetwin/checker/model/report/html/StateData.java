@@ -16,17 +16,18 @@ import java.util.TreeMap;
  * The JSON from which {@code cex.js} draws the state before and after any step.
  *
  * @param from the first step with a recorded state; 0 is boot
- * @param to the last
+ * @param to the last step with a recorded state
  * @param isReadable whether the design's state can be read after the last step
  * @param objects the PTEs, pages, slots and so on that change between these steps
  * @param leftOut by step, the number of further objects that it changes
  */
 record StateData(int from, int to, boolean isReadable, List<Timeline> objects, Map<Integer, Integer> leftOut) {
-    /** A step such as a fork of 1,024 pages would otherwise add megabytes. */
+    /** The page leaves out further objects. A step such as a fork of 1,024 pages would otherwise add megabytes. */
     private static final int MAX_OBJECTS = 200;
 
     /**
-     * The values of one object. An attribute is a text, or else the specification's and the design's.
+     * The values of one object. An attribute is one text if both sides agree, and else a list of two: the
+     * specification's and the design's.
      *
      * @param isEvent whether a value lasts only for its step, as a TLB flush does
      * @param isSuspect whether the failure is about this object
@@ -44,17 +45,12 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
                 lane.changes().forEach(change -> leftOut.merge(change.step(), 1, Integer::sum));
             }
         }
-        return new StateData(
-                recording.firstStep(),
-                recording.lastStep(),
-                recording.after(recording.lastStep()).impl() != null,
-                // A block sums up many pages, and so comes before them. A call in progress matters least.
-                shown.stream()
-                        .sorted(Comparator.comparing((Lane lane) -> !lane.kind().isSummary())
-                                .thenComparing(lane -> lane.kind() == LaneKind.CALL))
-                        .map(lane -> timeline(lane, recording))
-                        .toList(),
-                leftOut);
+        // A timeline that sums up many pages comes first. A call in progress matters least, and comes last.
+        Comparator<Lane> displayOrder = Comparator.comparing((Lane lane) -> !lane.kind().isSummary())
+                .thenComparing(lane -> lane.kind() == LaneKind.CALL);
+        List<Timeline> timelines = shown.stream().sorted(displayOrder).map(lane -> timeline(lane, recording)).toList();
+        boolean isReadable = recording.after(recording.lastStep()).impl() != null;
+        return new StateData(recording.firstStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }
 
     private static Timeline timeline(Lane lane, RecordedRun recording) {

@@ -9,7 +9,10 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
-/** A minimal SVG writer. Colours come from CSS classes. */
+/**
+ * Writes an SVG image, one element for each call, until {@link #done}. Coordinates are pixels from the top left corner.
+ * The {@code style} of an element is its CSS class, from which it gets its colours.
+ */
 public final class Svg {
     private static final XMLOutputFactory FACTORY = XMLOutputFactory.newDefaultFactory();
 
@@ -40,6 +43,7 @@ public final class Svg {
         return fixed.contains(".") ? fixed.replaceFirst("\\.?0+$", "") : fixed;
     }
 
+    /** Writes attributes, given as a name, its value, the next name, and so on. */
     private void attributes(String... pairs) throws XMLStreamException {
         for (int i = 0; i < pairs.length; i += 2) {
             out.writeAttribute(pairs[i], pairs[i + 1]);
@@ -59,11 +63,11 @@ public final class Svg {
         return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));
     }
 
-    /** Points, as {@code x, y}, with straight lines between them. */
-    public Svg polyline(String style, List<double[]> points) {
+    /** Straight lines through the points. */
+    public Svg polyline(String style, List<Point> points) {
         String coordinates =
-                points.stream().map(p -> number(p[0]) + "," + number(p[1])).collect(Collectors.joining(" "));
-        return element("polyline", style, "", new String[] {"points", coordinates});
+                points.stream().map(point -> number(point.x()) + "," + number(point.y())).collect(Collectors.joining(" "));
+        return element("polyline", style, "", "points", coordinates);
     }
 
     private static String point(double x, double y) {
@@ -71,7 +75,7 @@ public final class Svg {
     }
 
     private Svg path(String style, String commands) {
-        return element("path", style, "", new String[] {"d", commands});
+        return element("path", style, "", "d", commands);
     }
 
     /**
@@ -91,13 +95,12 @@ public final class Svg {
         }
     }
 
-    private Svg element(String name, String style, String title, String[]... attributes) {
+    /** Writes an element with these attributes, and with a tooltip unless {@code title} is empty. */
+    private Svg element(String name, String style, String title, String... namesAndValues) {
         try {
             out.writeStartElement(name);
             attributes("class", style);
-            for (String[] pairs : attributes) {
-                attributes(pairs);
-            }
+            attributes(namesAndValues);
             if (!title.isEmpty()) {
                 out.writeStartElement("title");
                 out.writeCharacters(Text.visible(title));

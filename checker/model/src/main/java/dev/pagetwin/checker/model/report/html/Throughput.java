@@ -5,34 +5,38 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Samples the progress of each part of a search over time. */
+/** Samples the progress of a search, for the chart "Throughput over time" of its HTML report. */
 public final class Throughput {
     /** The maximum number of samples; above it every second one is dropped. */
-    private static final int POINTS = 120;
+    private static final int MAX_SAMPLES = 120;
 
     private final long startNanos = System.nanoTime();
-    private final Map<String, List<double[]>> done = new LinkedHashMap<>();
+
+    /** For each part of the search, its samples: x is the elapsed seconds, and y the work done until then. */
+    private final Map<String, List<Point>> samplesByPart = new LinkedHashMap<>();
 
     /** Records the cumulative work done so far in this part of the search. */
     public void at(String part, long total) {
-        List<double[]> points = done.computeIfAbsent(part, name -> new ArrayList<>());
-        points.add(new double[] {(System.nanoTime() - startNanos) / 1e9, total});
-        if (points.size() > POINTS) {
-            for (int i = points.size() - 2; i > 0; i -= 2) {
-                points.remove(i);
+        List<Point> samples = samplesByPart.computeIfAbsent(part, name -> new ArrayList<>());
+        samples.add(new Point((System.nanoTime() - startNanos) / 1e9, total));
+        if (samples.size() > MAX_SAMPLES) {
+            for (int i = samples.size() - 2; i > 0; i -= 2) {
+                samples.remove(i);
             }
         }
     }
 
     /** For each part, pairs of elapsed seconds and work per second since the previous sample. */
-    Map<String, List<double[]>> rates() {
-        Map<String, List<double[]>> rates = new LinkedHashMap<>();
-        done.forEach((part, points) -> {
-            List<double[]> curve = new ArrayList<>();
-            for (int i = 1; i < points.size(); i++) {
-                double seconds = points.get(i)[0] - points.get(i - 1)[0];
+    Map<String, List<Point>> rates() {
+        Map<String, List<Point>> rates = new LinkedHashMap<>();
+        samplesByPart.forEach((part, samples) -> {
+            List<Point> curve = new ArrayList<>();
+            for (int i = 1; i < samples.size(); i++) {
+                Point earlier = samples.get(i - 1);
+                Point later = samples.get(i);
+                double seconds = later.x() - earlier.x();
                 if (seconds > 0) {
-                    curve.add(new double[] {points.get(i)[0], (points.get(i)[1] - points.get(i - 1)[1]) / seconds});
+                    curve.add(new Point(later.x(), (later.y() - earlier.y()) / seconds));
                 }
             }
             if (!curve.isEmpty()) {
