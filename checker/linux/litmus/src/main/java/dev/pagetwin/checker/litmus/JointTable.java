@@ -91,10 +91,8 @@ public final class JointTable {
                 cases.stream().filter(this::isAnsweredByAll).toList();
         Set<Fact> hidden = hiddenFacts(test());
         StringJoiner parts = new StringJoiner("; ");
-        parts.add("the outcomes differ in "
-                + compared.stream()
-                        .filter(testCase -> differs(testCase, hidden))
-                        .count() + " of " + Phrases.count(compared.size(), "case"));
+        long differing = compared.stream().filter(testCase -> differs(testCase, hidden)).count();
+        parts.add("the outcomes differ in " + differing + " of " + Phrases.count(compared.size(), "case"));
         if (compared.size() < cases.size()) {
             parts.add(Phrases.count(cases.size() - compared.size(), "case") + " not compared");
         }
@@ -131,6 +129,9 @@ public final class JointTable {
         return text(test, hiddenFacts(test)).forReports();
     }
 
+    /**
+     * The renderer of the table without the hidden facts. The runs without those facts are computed once for each case.
+     */
     private OutcomeText text(Litmus test, Set<Fact> hidden) {
         Map<Object, List<CaseRuns>> narrowed = new HashMap<>();
         Function<Litmus.Case, List<CaseRuns>> shownRuns = testCase -> narrowed.computeIfAbsent(
@@ -166,11 +167,16 @@ public final class JointTable {
      * The row then has a count of 0 in that column, but is not a difference.
      */
     private boolean isPartlyKnownMatch(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
-        return testCase.writtenFacts().stream().anyMatch(fact -> fact.isUnknownIn(List.of(shown)))
-                && runsOf(testCase).stream()
-                        .map(runs -> runs.without(hidden).outcomes())
-                        .anyMatch(outcomes ->
-                                !outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith));
+        if (testCase.writtenFacts().stream().noneMatch(fact -> fact.isUnknownIn(List.of(shown)))) {
+            return false;
+        }
+        for (CaseRuns runs : runsOf(testCase)) {
+            List<Answer> outcomes = runs.without(hidden).outcomes();
+            if (!outcomes.contains(shown) && outcomes.stream().anyMatch(shown::agreesWith)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
@@ -185,8 +191,8 @@ public final class JointTable {
         for (Litmus.Case testCase : test.cases()) {
             List<Answer> outcomes = outcomesOf(testCase);
             for (Fact fact : Fact.of(outcomes)) {
-                if (!outcomes.stream().allMatch(fact::isIn)
-                        || fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes)) {
+                boolean isMissingSomewhere = !outcomes.stream().allMatch(fact::isIn);
+                if (isMissingSomewhere || (fact.isUnknownIn(outcomes) && fact.variesAmong(outcomes))) {
                     hidden.add(fact);
                 }
             }

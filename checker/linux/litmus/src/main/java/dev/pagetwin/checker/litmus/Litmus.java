@@ -129,7 +129,7 @@ public record Litmus(
                 Call call = program.calls().get(i);
                 boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;
                 boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
-                boolean fixedDelay = interrupted && i != preempted || call.has(Arg.RESUME);
+                boolean fixedDelay = (interrupted && i != preempted) || call.has(Arg.RESUME);
                 if (fixedFailure || fixedDelay) {
                     return false;
                 }
@@ -202,10 +202,16 @@ public record Litmus(
 
     /** Whether an outcome of a case is known to break an {@code assume} line, or lacks a call that the line names. */
     public boolean rulesOut(Case testCase, Answer outcome) {
-        return claims.stream()
-                .filter(claim -> claim.kind() == Claim.Kind.ASSUME && testCase.isWithin(claim.limits()))
-                .anyMatch(claim -> !claim.covers(testCase)
-                        || claim.isKnownIn(List.of(outcome)) && !claim.holds(testCase, List.of(outcome)));
+        List<Answer> outcomes = List.of(outcome);
+        for (Claim claim : claims) {
+            if (claim.kind() != Claim.Kind.ASSUME || !testCase.isWithin(claim.limits())) {
+                continue;
+            }
+            if (!claim.covers(testCase) || (claim.isKnownIn(outcomes) && !claim.holds(testCase, outcomes))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The question as the first lines of a result. Empty if there is none. */
@@ -223,12 +229,11 @@ public record Litmus(
         if (!hasAny()) {
             return describeValues(chosen);
         }
+        // Families whose choices have the same description are named together, each by its first case.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
         for (List<Case> family : families(chosen)) {
-            byChoices
-                    .computeIfAbsent(
-                            AnyChoice.describe(family.stream().map(Case::choice).toList()), text -> new ArrayList<>())
-                    .add(family.get(0));
+            String choices = AnyChoice.describe(family.stream().map(Case::choice).toList());
+            byChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
         }
         StringJoiner text = new StringJoiner("; ");
         byChoices.forEach((choices, firstCases) -> text.add((describeValues(firstCases) + " " + choices).strip()));

@@ -86,21 +86,25 @@ final class OutcomeText {
 
     OutcomeRows forReports() {
         List<OutcomeRows.Row> shown = new ArrayList<>();
-        rows.forEach((row, cases) -> shown.add(new OutcomeRows.Row(
-                countsByColumn(cases, runs -> runs.count(row.outcome())),
-                values(varyingFacts, row.outcome()),
-                text(row, cases))));
-        failedRows()
-                .forEach((row, cases) -> shown.add(new OutcomeRows.Row(
-                        countsByColumn(cases, runs -> runs.failure().equals(row.reason) ? runs.failed() : 0),
-                        Map.of(),
-                        (row.reason.isEmpty() ? "FAILED" : "FAILED: " + row.reason) + forCases(cases))));
+        rows.forEach((row, cases) -> shown.add(reportRow(row, cases)));
+        failedRows().forEach((row, cases) -> shown.add(reportFailedRow(row.reason, cases)));
         Map<String, String> sharedValues = new LinkedHashMap<>();
         for (Fact fact : sharedFacts) {
-            sharedValues.putAll(
-                    values(List.of(fact), outcomesWith(fact.call(), outcomes).get(0)));
+            Answer example = outcomesWith(fact.call(), outcomes).get(0);
+            sharedValues.putAll(values(List.of(fact), example));
         }
         return new OutcomeRows(headings, sharedValues, shown);
+    }
+
+    private OutcomeRows.Row reportRow(OutcomeTable.Row row, List<Litmus.Case> cases) {
+        List<@Nullable Long> counts = countsByColumn(cases, runs -> runs.count(row.outcome()));
+        return new OutcomeRows.Row(counts, values(varyingFacts, row.outcome()), text(row, cases));
+    }
+
+    private OutcomeRows.Row reportFailedRow(String reason, List<Litmus.Case> cases) {
+        List<@Nullable Long> counts = countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
+        String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
+        return new OutcomeRows.Row(counts, Map.of(), text + forCases(cases));
     }
 
     /** The values that an outcome has for some facts, keyed by {@code CALL:FACT}. */
@@ -119,11 +123,8 @@ final class OutcomeText {
         Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             List<CaseRuns> columns = runsOf.apply(testCase);
-            for (String reason : columns.stream()
-                    .filter(runs -> runs.failed() > 0)
-                    .map(CaseRuns::failure)
-                    .distinct()
-                    .toList()) {
+            List<String> reasons = columns.stream().filter(runs -> runs.failed() > 0).map(CaseRuns::failure).distinct().toList();
+            for (String reason : reasons) {
                 List<Boolean> failedBy = columns.stream()
                         .map(runs -> runs.failed() > 0 && runs.failure().equals(reason))
                         .toList();

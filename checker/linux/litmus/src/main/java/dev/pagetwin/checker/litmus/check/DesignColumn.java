@@ -124,12 +124,8 @@ public final class DesignColumn implements Column {
                     keptRuns += tally.count();
                 }
             });
-            kept.addFailures(
-                    result.failures().stream()
-                            .map(DesignFailure::reasonOf)
-                            .distinct()
-                            .collect(Collectors.joining(", or ")),
-                    result.failedRuns());
+            String reasons = result.failures().stream().map(DesignFailure::reasonOf).distinct().collect(Collectors.joining(", or "));
+            kept.addFailures(reasons, result.failedRuns());
             if (result.incomplete() != null || result.failedRuns() > 0) {
                 kept.markIncomplete();
             }
@@ -152,13 +148,16 @@ public final class DesignColumn implements Column {
      */
     public List<Answer> allowed(Litmus.Case testCase, String release) {
         List<Answer> allowed = new ArrayList<>();
-        if (results.containsKey(testCase.key()) && isComplete(testCase)) {
-            resultOf(testCase).outcomes().forEach((outcome, tally) -> {
-                if (!releases().contains(release) || List.of("", release).contains(tally.release())) {
-                    allowed.add(testCase.choice().asWritten(outcome));
-                }
-            });
+        if (!results.containsKey(testCase.key()) || !isComplete(testCase)) {
+            return allowed;
         }
+        boolean followsRelease = releases().contains(release);
+        resultOf(testCase).outcomes().forEach((outcome, tally) -> {
+            boolean occursOnRelease = tally.release().isEmpty() || tally.release().equals(release);
+            if (!followsRelease || occursOnRelease) {
+                allowed.add(testCase.choice().asWritten(outcome));
+            }
+        });
         return allowed;
     }
 
@@ -195,6 +194,7 @@ public final class DesignColumn implements Column {
         return limitsMet(runnable.test().cases()).keySet();
     }
 
+    /** A sentence for each limit that has made facts unknown. */
     private List<String> limitWarnings() {
         Litmus test = runnable.test();
         List<String> warnings = new ArrayList<>();
@@ -202,9 +202,8 @@ public final class DesignColumn implements Column {
             List<Litmus.Case> cases = test.cases().stream()
                     .filter(testCase -> resultOf(testCase).limits().containsKey(limit))
                     .toList();
-            warnings.add(
-                    "a limit of the model" + (cases.size() < test.cases().size() ? " for " + test.describe(cases) : "")
-                            + ": " + limit.difference() + " Unknown from there on: "
+            String forCases = cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
+            warnings.add("a limit of the model" + forCases + ": " + limit.difference() + " Unknown from there on: "
                             + Phrases.first(MOST_FACTS_NAMED, List.copyOf(facts)));
         });
         return warnings;
@@ -252,14 +251,13 @@ public final class DesignColumn implements Column {
 
     private OutcomeTable<DesignColumn> table(Predicate<Litmus.Case> chosen) {
         Litmus test = runnable.test();
-        return new OutcomeTable<>(
-                test.withCases(test.cases().stream()
-                        .filter(chosen)
-                        .filter(testCase -> runsOf(testCase).hasRun()
-                                || resultOf(testCase).outcomes().isEmpty())
-                        .toList()),
-                this,
-                null);
+        List<Litmus.Case> shown = test.cases().stream().filter(chosen).filter(testCase -> !isFilteredOut(testCase)).toList();
+        return new OutcomeTable<>(test.withCases(shown), this, /* base= */ null);
+    }
+
+    /** Whether the test's assumptions have removed all runs of a case. */
+    private boolean isFilteredOut(Litmus.Case testCase) {
+        return !runsOf(testCase).hasRun() && !resultOf(testCase).outcomes().isEmpty();
     }
 
     /** The first failure for each reason. With {@code any}, that is one with the fewest calls. */
@@ -294,6 +292,7 @@ public final class DesignColumn implements Column {
         return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
     }
 
+    /** Whether a claim other than an assumption is broken. */
     private static boolean isRefuted(UnmetClaim unmet) {
         return unmet.cause() == UnmetClaim.Cause.BROKEN && !unmet.isAssumption();
     }

@@ -43,7 +43,7 @@ import java.util.function.Predicate;
 /**
  * Builds the {@link Plan} of a call that reads, writes or populates pages. See {@link Plans} for the combinators.
  *
- * <p>Most plans here have one shape: {@code faults(va, write).thenAccess(access, onSignal)}. That takes page faults
+ * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults
  * until the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
  * {@code onSignal} gives for the signal's name.
  *
@@ -66,7 +66,15 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** The page faults of one access. After a failed allocation the fault is taken again. */
     private FaultPlans faults(Va va, boolean write) {
-        return new FaultPlans(span.mm(), va, write, sizes, DONE);
+        return new FaultPlans(span.mm(), va, write, sizes, /* outOfMemory= */ DONE);
+    }
+
+    private FaultPlans readFaults(Va va) {
+        return faults(va, /* write= */ false);
+    }
+
+    private FaultPlans writeFaults(Va va) {
+        return faults(va, /* write= */ true);
     }
 
     /** Reports a refused access: as a signal, or as an error if the kernel has made the access. */
@@ -88,24 +96,24 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     private Plan readGranule(Va va, int granule) {
         Plan noData = show(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
-        FaultPlans faults = faults(va, /* write= */ false);
+        FaultPlans faults = readFaults(va);
         Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
         return faults.thenAccess(sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
     }
 
     Plan load() {
-        return faults(span.va(), false).thenAccess(loadData(span.va()), signalWithout(Remark.Kind.DATA));
+        return readFaults(span.va()).thenAccess(loadData(span.va()), signalWithout(Remark.Kind.DATA));
     }
 
     /** A load through a read-only pin, which needs an exclusive page. */
     Plan pinnedLoad() {
-        FaultPlans faults = faults(span.va(), false);
+        FaultPlans faults = readFaults(span.va());
         return faults.thenAccess(sequence(faults.unshare(), load()), signalWithout(Remark.Kind.DATA));
     }
 
     /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
-        return faults(span.va(), false)
+        return readFaults(span.va())
                 .thenAccess(sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalWithout(Remark.Kind.TAG));
     }
 
@@ -114,7 +122,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Op ldg = new Ldg(span.mm(), span.va(), call.get(Arg.GRANULE));
         Predicate<Machine> mismatch =
                 m -> ldg.apply(m).result() instanceof Result.Value tag && tag.value() != call.get(Arg.TAG);
-        return faults(span.va(), false)
+        return readFaults(span.va())
                 .thenAccess(sequence(when(mismatch, signal("SEGV_MTESERR"), NO_SIGNAL), attempt(ldg)), this::signal);
     }
 
@@ -122,7 +130,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     Plan peek() {
         Plan peek =
                 sequence(NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
-        return faults(span.va(), false).thenAccess(peek, signalWithout(Remark.Kind.TAG));
+        return readFaults(span.va()).thenAccess(peek, signalWithout(Remark.Kind.TAG));
     }
 
     private Plan loadData(Va va) {
@@ -150,13 +158,13 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     Plan store() {
         return span.eachPage(va ->
-                faults(va, true).thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
+                writeFaults(va).thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
     }
 
     /** A write by the kernel, through {@code get_user_pages}. */
     Plan kernelStore() {
         Plan write = first(take(new GupWrite(span.mm(), span.va(), data(span.va()))), WAIT);
-        return faults(span.va(), true).thenAccess(sequence(NO_SIGNAL, write), this::signal);
+        return writeFaults(span.va()).thenAccess(sequence(NO_SIGNAL, write), this::signal);
     }
 
     /** Stores tags into the call's granules of each page. */
@@ -170,7 +178,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
             return NO_SIGNAL;
         }
         Op stg = new Stg(span.mm(), va, granule, call.written(va.index() - call.va(), granule));
-        return faults(va, true).thenAccess(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
+        return writeFaults(va).thenAccess(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
     }
 
     /** The model's data value for what the call writes to a page. */
@@ -181,19 +189,18 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** {@code PTRACE_POKEMTETAGS}. */
     Plan poke() {
         Op poke = new Ptrace.Poke(span.mm(), span.va(), call.get(Arg.GRANULE), call.get(Arg.TAG));
-        return faults(span.va(), true)
-                .thenAccess(
-                        sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(span.mm()))),
-                        signalName -> when(
-                                m -> m.mm(span.mm()).vmas().has(span.va()),
-                                lacks("ptrace.poke without write permission"),
-                                signal(signalName)));
+        Plan access = sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(span.mm())));
+        // Linux forces the write to a read-only VMA, which the model cannot do.
+        Predicate<Machine> isMapped = m -> m.mm(span.mm()).vmas().has(span.va());
+        return writeFaults(span.va()).thenAccess(access, signalName -> when(isMapped, lacks("ptrace.poke without write permission"), signal(signalName)));
     }
 
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
-        return span.untilHole(part -> part.eachPage(va -> new FaultPlans(span.mm(), va, write, sizes, returns("ENOMEM"))
-                .thenAccess(write ? touchForWrite(va) : DONE, signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"))));
+        return span.untilHole(part -> part.eachPage(va -> {
+            FaultPlans faults = new FaultPlans(span.mm(), va, write, sizes, returns("ENOMEM"));
+            return faults.thenAccess(write ? touchForWrite(va) : DONE, signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"));
+        }));
     }
 
     /**
@@ -229,14 +236,16 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
      * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so both are offered.
      */
     Plan populatingLocked(Plan mprotect) {
-        return given(before -> sequence(mprotect, given(m -> {
-            List<Va> pages = span.pages().stream()
-                    .filter(va -> isLockedPrivate(before, va, /* writable= */ false)
-                            && isLockedPrivate(m, va, /* writable= */ true))
-                    .toList();
-            Plan populate = forEach(now -> pages, va -> faults(va, true).thenAccess(touchForWrite(va), signalName -> DONE));
-            return pages.isEmpty() ? DONE : either(DONE, populate);
-        })));
+        return given(before -> sequence(mprotect, given(after -> populateNewlyWritable(before, after))));
+    }
+
+    private Plan populateNewlyWritable(Machine before, Machine after) {
+        List<Va> pages = span.pages().stream()
+                .filter(va -> isLockedPrivate(before, va, /* writable= */ false))
+                .filter(va -> isLockedPrivate(after, va, /* writable= */ true))
+                .toList();
+        Plan populate = forEach(m -> pages, va -> writeFaults(va).thenAccess(touchForWrite(va), signalName -> DONE));
+        return pages.isEmpty() ? DONE : either(DONE, populate);
     }
 
     private boolean isLockedPrivate(Machine m, Va va, boolean writable) {
@@ -255,7 +264,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         });
         // The fault marks a cached page as accessed. If the page was referenced before, it then waits in a per-CPU
         // batch for its activation. It cannot be migrated from there, so the call may return EBUSY.
-        return given(m -> faults(span.va(), false)
+        return given(m -> readFaults(span.va())
                 .thenAccess(isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline, signalName -> returns("EFAULT")));
     }
 

@@ -213,13 +213,13 @@ final class AdvicePlans {
             if (m.offset(mm, start) != null) {
                 return lacks("large shmem folios");
             }
-            List<Plan> endings = new ArrayList<>();
-            endings.add(sequence(swapIn(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
-            for (Va awaited : firstAndLastNeedingIo(m, mm, pages)) {
-                endings.add(
-                        sequence(swapIn(mm, pages.subList(0, pages.indexOf(awaited)), sizes), startRead(mm, awaited)));
+            List<Plan> alternatives = new ArrayList<>();
+            alternatives.add(sequence(swapIn(mm, pages, sizes), copyToLargeFolio(mm, start, order)));
+            for (Va needingIo : firstAndLastNeedingIo(m, mm, pages)) {
+                List<Va> pagesBefore = pages.subList(0, pages.indexOf(needingIo));
+                alternatives.add(sequence(swapIn(mm, pagesBefore, sizes), startRead(mm, needingIo)));
             }
-            Plan collapse = either(endings.toArray(Plan[]::new));
+            Plan collapse = either(alternatives.toArray(Plan[]::new));
             boolean isEmpty = pages.stream().noneMatch(va -> m.mm(mm).ptes().has(va));
             boolean isWritable = pages.stream().anyMatch(va -> isWritable(m, mm, va));
             return isEmpty || isWritable ? collapse : byRelease(DONE, collapse);
@@ -237,9 +237,9 @@ final class AdvicePlans {
      * page are tried.
      */
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
-        List<Va> awaited =
+        List<Va> needingIo =
                 pages.stream().filter(va -> slotNeedingIo(m, mm, va) != null).toList();
-        return awaited.size() <= 2 ? awaited : List.of(awaited.get(0), awaited.get(awaited.size() - 1));
+        return needingIo.size() <= 2 ? needingIo : List.of(needingIo.get(0), needingIo.get(needingIo.size() - 1));
     }
 
     /** The slot of a page, if a fault would have to wait for its I/O. A page of zeros needs none. */
@@ -274,15 +274,10 @@ final class AdvicePlans {
 
     /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
-        return sequence(
-                orFailing(
-                        first(
-                                Allocation.folio(
-                                        order, page -> new Collapse(mm, start, order, page, /* busy= */ false)),
-                                DONE),
-                        take(new Collapse(mm, start, order, null, /* busy= */ false))),
-                attempt(new Collapse.Copy(mm)),
-                first(sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD)), DONE));
+        Plan allocate = Allocation.folio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
+        Plan failToAllocate = take(new Collapse(mm, start, order, null, /* busy= */ false));
+        Plan install = sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD));
+        return sequence(orFailing(first(allocate, DONE), failToAllocate), attempt(new Collapse.Copy(mm)), first(install, DONE));
     }
 
     /**

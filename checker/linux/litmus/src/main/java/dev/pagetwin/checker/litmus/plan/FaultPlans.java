@@ -141,13 +141,16 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
      */
     private Plan firstWrite() {
         Plan small = Allocation.page(page -> new Fault(mm, va, /* write= */ true, page), outOfMemory);
-        Plan large = sizes.largest(order -> orFailing(
-                Allocation.folio(order, page -> new Large.Fault(mm, FolioSizes.alignDown(va, order), order, page)),
-                sequence(take(new Large.Fault(mm, FolioSizes.alignDown(va, order), order, null)), first(small, DONE))));
-        Va start = FolioSizes.alignDown(va, sizes.order());
+        Plan large = sizes.largest(order -> {
+            Va start = FolioSizes.alignDown(va, order);
+            Plan allocate = Allocation.folio(order, page -> new Large.Fault(mm, start, order, page));
+            Plan failAndFallBack = sequence(take(new Large.Fault(mm, start, order, null)), first(small, DONE));
+            return orFailing(allocate, failAndFallBack);
+        });
+        Va pmdStart = FolioSizes.alignDown(va, sizes.order());
         Plan huge = orFailing(
-                Allocation.folio(sizes.order(), page -> new Pmd.Fault(mm, start, page)),
-                sequence(take(new Pmd.Fault(mm, start, null)), first(large, small, DONE)));
+                Allocation.folio(sizes.order(), page -> new Pmd.Fault(mm, pmdStart, page)),
+                sequence(take(new Pmd.Fault(mm, pmdStart, null)), first(large, small, DONE)));
         return prefer(sizes.pmd() ? huge : NEVER, large, small);
     }
 

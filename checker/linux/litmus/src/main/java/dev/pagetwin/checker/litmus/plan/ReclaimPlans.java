@@ -83,20 +83,14 @@ public final class ReclaimPlans {
     static Plan reclaimAll(int pages, int microseconds, FolioSizes sizes) {
         int executorPages = sizes.smaller() ? EXECUTOR_PAGES_IN_FOLIOS : EXECUTOR_PAGES;
         return given(start -> {
-            int inUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
-            boolean isShort = pages < inUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
-            List<Pfn> doubtful = start.folios().keys().stream()
-                    .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
-                    .toList();
+            int pagesInUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
+            boolean isShort = pages < pagesInUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
+            List<Pfn> doubtful = start.folios().keys().stream().filter(folio -> isShort && start.mappingsOfFolio(folio) > 0).toList();
             boolean tooManyDoubtful = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
-            Plan pass = forEach(m -> m.folios().keys(), folio -> {
-                Plan reclaimUnlessMlocked = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
-                boolean isDoubtful = !tooManyDoubtful && doubtful.contains(folio);
-                return when(m -> isDoubtful || isMappedShmemWithoutSwap(m, folio), either(reclaimUnlessMlocked, DONE), reclaimUnlessMlocked);
-            });
+            Plan pass = passOverAllFolios(tooManyDoubtful ? List.of() : doubtful);
+            Plan needsLruOrder = lacks("the order of the LRU lists, for a reclaim of only some pages");
             return sequence(
-                    usuallyIf(
-                            m -> inUse > pages, lacks("the order of the LRU lists, for a reclaim of only some pages")),
+                    usuallyIf(m -> pagesInUse > pages, needsLruOrder),
                     tooManyDoubtful ? meets(PlanLimit.SHORT_RECLAIM) : DONE,
                     forEach(m -> m.folios().keys(), folio -> shrinkDeferredSplit(folio, isShort)),
                     first(takeLastSlot(), DONE),
@@ -107,7 +101,19 @@ public final class ReclaimPlans {
         });
     }
 
-    /** Once swap is full, reclaim no longer scans shmem. It still unmaps the pages that it has isolated before. */
+    /** Visits each folio that is not mlocked once. A doubtful folio may also be left out. */
+    private static Plan passOverAllFolios(List<Pfn> doubtful) {
+        return forEach(m -> m.folios().keys(), folio -> {
+            Plan visit = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
+            Predicate<Machine> mayBeLeftOut = m -> doubtful.contains(folio) || isMappedShmemWithoutSwap(m, folio);
+            return when(mayBeLeftOut, either(visit, DONE), visit);
+        });
+    }
+
+    /**
+     * Whether a folio is mapped shmem while swap is full. Reclaim then no longer scans shmem, but still unmaps the
+     * pages that it has isolated before. So the folio may be visited or not.
+     */
     private static boolean isMappedShmemWithoutSwap(Machine m, Pfn folio) {
         return Allocation.hasOneSlot(m)
                 && m.anySlotInUse(SwapDeviceId.FIRST)
@@ -226,20 +232,20 @@ public final class ReclaimPlans {
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOut(Pfn folio, int order, Rmap rmap) {
-        Plan unmap = rmap.walkUntilLocked((mm, va) -> orFailing(
-                attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)),
-                either(
-                        take(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK)),
-                        take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS)))));
+        Plan addToSwap = given(m -> Allocation.slots(order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)));
         return sequence(
-                first(
-                        take(new Reclaim.Isolate(folio)),
-                        given(m -> Allocation.slots(
-                                order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)))),
+                first(take(new Reclaim.Isolate(folio)), addToSwap),
                 MigrationPlans.splitPmds(rmap),
                 when(m -> m.folio(folio).ksm() && m.mappings(folio) > 1, meets(PlanLimit.KSM_PAGE_IN_SWAP)),
-                unmap,
+                rmap.walkUntilLocked(ReclaimPlans::unmapToSwap),
                 writeAndFree(folio));
+    }
+
+    /** Replaces one PTE with a swap entry. That makes two allocations, and either may fail by injection. */
+    private static Plan unmapToSwap(MmId mm, Va va) {
+        Plan firstFails = take(new Reclaim.Unmap(mm, va, Op.Alloc.FAILS, Op.Alloc.OK));
+        Plan secondFails = take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.FAILS));
+        return orFailing(attempt(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK)), either(firstFails, secondFails));
     }
 
     /** Unmaps a shmem page. The page is then dropped, moved to the swap cache and written, or put back. */

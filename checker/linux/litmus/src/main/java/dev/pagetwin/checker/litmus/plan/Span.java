@@ -70,18 +70,20 @@ record Span(MmId mm, Va va, int len) {
 
     /** Whether one VMA maps all of a folio here, in order. Only then does madvise(2) see it as one batch. */
     boolean mapsWhole(Machine m, Pfn folio) {
-        Mm space = m.mm(mm);
         int size = m.pagesOf(folio).size();
-        for (Va start : pages().subList(0, Math.max(0, len - size + 1))) {
-            IntPredicate continues = i -> space.ptes().get(start.plus(i)) instanceof Pte.Present pte
-                    && pte.page().equals(folio.plus(i))
-                    && Objects.equals(
-                            space.vmas().get(start.plus(i)), space.vmas().get(start));
-            if (IntStream.range(0, size).allMatch(continues)) {
-                return true;
+        List<Va> possibleStarts = pages().subList(0, Math.max(0, len - size + 1));
+        return possibleStarts.stream().anyMatch(start -> mapsFolioFrom(m.mm(mm), start, folio, size));
+    }
+
+    private static boolean mapsFolioFrom(Mm space, Va start, Pfn folio, int size) {
+        for (int i = 0; i < size; i++) {
+            Va address = start.plus(i);
+            boolean mapsNextPage = space.ptes().get(address) instanceof Pte.Present pte && pte.page().equals(folio.plus(i));
+            if (!mapsNextPage || !Objects.equals(space.vmas().get(address), space.vmas().get(start))) {
+                return false;
             }
         }
-        return false;
+        return true;
     }
 
     /** The first frame of the folio behind each present PTE, with repetitions. */

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.plan;
 
+import java.util.List;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
@@ -96,7 +97,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     /** Reads the largest folio whose swap entries are consecutive. Only a synchronous device allows that. */
     private Plan readLarge(SlotId slot, boolean bypass) {
         return sizes.largest(order -> when(
-                m -> m.bounds().profile().device() == Profile.Device.SYNC && hasConsecutiveEntries(m, order),
+                m -> isSynchronousDevice(m) && hasConsecutiveEntries(m, order),
                 Allocation.forSwapRead(slot, order, page -> new LargeSwapIn.Read(mm, page, order, bypass)),
                 NEVER));
     }
@@ -134,18 +135,22 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         Va start = FolioSizes.alignDown(va, order);
         if (sizes.order() == 0
                 || order == Bounds.MAX_ORDER
-                || m.bounds().profile().device() != Profile.Device.SYNC
+                || !isSynchronousDevice(m)
                 || !m.bounds().inRange(start, 1 << order)) {
             return false;
         }
         Vma vma = m.mm(mm).vmas().at(va);
-        return new Span(mm, start, 1 << order)
-                .pages().stream()
-                        .allMatch(page -> m.mm(mm).ptes().get(page) instanceof Pte.Swap entry
-                                && Allocation.isForSmallFolios(m, entry.slot())
-                                && m.cachedAt(entry.slot()) == null
-                                && Objects.equals(vma, m.mm(mm).vmas().get(page)));
-    }
+        List<Va> range = new Span(mm, start, 1 << order).pages();
+        return range.stream().allMatch(page -> isUncachedSmallPage(m, page) && Objects.equals(vma, m.mm(mm).vmas().get(page)));
+        }
+
+        private boolean isUncachedSmallPage(Machine m, Va page) {
+        return m.mm(mm).ptes().get(page) instanceof Pte.Swap entry && Allocation.isForSmallFolios(m, entry.slot()) && m.cachedAt(entry.slot()) == null;
+        }
+
+        private static boolean isSynchronousDevice(Machine m) {
+        return m.bounds().profile().device() == Profile.Device.SYNC;
+        }
 
     /** Whether the aligned range around the fault has swap entries for consecutive slots ({@code can_swapin_thp}). */
     private boolean hasConsecutiveEntries(Machine m, int order) {
@@ -174,7 +179,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         Plan freeSlotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(writable, take(new SwapInFree.SetPte(mm))));
         Plan mapPage = prefer(writable, take(new SwapIn.Map(mm)));
         Plan mapFolio = prefer(take(new WritableSwapIn(mm, /* large= */ true)), take(new LargeSwapIn.Map(mm)));
-        // A large folio that reclaim has left in the swap cache is anonymous, so Linux maps it page by page if it must.
+        // A large folio that reclaim has left in the swap cache is still anonymous. If it cannot be mapped whole, Linux
+        // maps only the faulting page.
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
         Plan setPteFirst = when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
         Plan takeover = when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
@@ -245,7 +251,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         if (m.mm(mm).vmas().at(va).locked() || isSwapFull) {
             return prefer(free, DONE);
         }
-        // Linux asks the folio whether it is mlocked. One that was read from swap into a locked VMA is not.
+        // Linux also frees the slot of an mlocked folio. But a folio that was read from swap into another locked VMA
+        // may lack that flag, so both are offered.
         Plan unlocked = freeSlotOfUnlocked(before, m, rmap, free);
         return rmap.isMlocked(m) ? either(free, unlocked) : unlocked;
     }
@@ -256,6 +263,6 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
             // Linux 6.12 counts the references of a large folio, and so also its other PTEs.
             return before.mappingsOfFolio(rmap.head()) > 0 ? byRelease(DONE, free) : prefer(free, DONE);
         }
-        return m.bounds().profile().device() == Profile.Device.SYNC ? byRelease(DONE, free) : prefer(DONE, free);
+        return isSynchronousDevice(m) ? byRelease(DONE, free) : prefer(DONE, free);
     }
 }

@@ -155,9 +155,9 @@ final class VmaPlans {
             }
             Op batch = new Batch.Move(mm);
             Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
-            Plan rollBack =
-                    sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
-            Plan failed = sequence(rollBack, mremap(call, span));
+            // After the failure, the same steps move the PTEs back.
+            Plan failAndRollBack = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
+            Plan failed = sequence(failAndRollBack, mremap(call, span));
             Plan moved = call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
             Plan moveAll = eachPte(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
             return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
@@ -178,7 +178,8 @@ final class VmaPlans {
      */
     private static Plan mremapInTwoMoves(Machine m, Call call) {
         int folioPages = 1 << m.bounds().order();
-        int temporary = call.va() + (m.bounds().vas() - call.range().end()) / folioPages * folioPages;
+        int pagesAbove = m.bounds().vas() - call.range().end();
+        int temporary = call.va() + pagesAbove / folioPages * folioPages;
         Call away = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
         Call back = call.with(Arg.VA, temporary);
         Span parked = Span.of(back);

@@ -81,7 +81,8 @@ final class CallFacts {
             case TAG -> addFact("tag", remark.value(), /* isInSwap= */ false);
             case DATA -> {
                 int va = call.va() + granulesRead / granules.size();
-                int granule = granules.get(granulesRead++ % granules.size());
+                int granule = granules.get(granulesRead % granules.size());
+                granulesRead++;
                 addFact("data", data.fact(remark.value(), va, granule), /* isInSwap= */ false);
             }
             case FAULT -> counters.merge(FAULTS, 1, Integer::sum);

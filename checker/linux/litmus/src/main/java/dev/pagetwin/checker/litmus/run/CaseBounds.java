@@ -34,6 +34,54 @@ final class CaseBounds {
     /** Half of the frames are on each NUMA node. */
     private static final int NODES = 2;
 
+    /** What the calls of a program use. */
+    private static final class Demand {
+        int processes = 1;
+        int addresses = 1;
+        int granules = 1;
+        int filePages;
+
+        /** The pages that the calls map, summed over all calls. */
+        int mappedPages;
+
+        /** Folios beyond those that are mapped, such as the destination of a migration. */
+        int spareFolios = 1;
+
+        /** The largest folio order. */
+        int order;
+
+        Demand(Program program) {
+            order = FolioSizes.of(program.setup()).order();
+            for (Call call : program.calls()) {
+                processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
+                granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
+                if (call.type().takes(Arg.VA)) {
+                    int end = Math.max(call.range().end(), call.destination().end());
+                    addresses = Math.max(addresses, end);
+                }
+                if (usesFile(call)) {
+                    filePages = Math.max(filePages, call.get(Arg.OFF) + call.len());
+                }
+                switch (call.type()) {
+                    case MMAP, FALLOCATE -> mappedPages += call.len();
+                    case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
+                    case SOFT_OFFLINE, PIN -> spareFolios++;
+                    case THP -> order = Math.max(order, FolioSizes.of(call).order());
+                    case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
+                    default -> {}
+                }
+            }
+            if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
+                // Pages from swap take the highest frames and others the lowest. The THP must fit between them.
+                spareFolios++;
+            }
+            if (filePages > 0 && program.uses(Arg.GROW)) {
+                // An mremap may grow a mapping of the file up to the file's end.
+                filePages = program.setup().get(Arg.PAGES);
+            }
+        }
+    }
+
     private CaseBounds() {}
 
     /**
@@ -52,65 +100,27 @@ final class CaseBounds {
 
     /** A machine without contpte and without dynamic tag storage. */
     private static Bounds plain(Program program, Design design) throws ModelLacks {
-        int processes = 1;
-        int addresses = 1;
-        int filePages = 0;
-        int granules = 1;
-        int mappedPages = 0;
-        int spareFolios = 1;
-        int order = FolioSizes.of(program.setup()).order();
-        for (Call call : program.calls()) {
-            processes = Math.max(processes, 1 + Math.max(call.mm(), call.get(Arg.CHILD)));
-            granules = Math.max(granules, call.get(Arg.GRANULE) + call.get(Arg.GRANULES));
-            if (call.type().takes(Arg.VA)) {
-                addresses = Math.max(
-                        addresses, Math.max(call.range().end(), call.destination().end()));
-            }
-            if (usesFile(call)) {
-                filePages = Math.max(filePages, call.get(Arg.OFF) + call.len());
-            }
-            switch (call.type()) {
-                case MMAP, FALLOCATE -> mappedPages += call.len();
-                case MREMAP -> mappedPages += call.has(Arg.DONTUNMAP) ? call.len() : call.get(Arg.GROW);
-                case SOFT_OFFLINE, PIN -> spareFolios++;
-                case THP -> order = Math.max(order, FolioSizes.of(call).order());
-                case COLLAPSE -> order = Math.max(order, call.len() >= PMD_PAGES ? Bounds.MAX_ORDER : 0);
-                default -> {}
-            }
+        Demand demand = new Demand(program);
+        int order = demand.order;
+        int framesPerNode = framesPerNode(demand);
+        if (demand.mappedPages > framesPerNode || demand.filePages > CallPlans.MOST_OFFSETS) {
+            throw new ModelLacks("room for " + Math.max(demand.filePages, demand.mappedPages) + " pages");
         }
-        if (order == Bounds.MAX_ORDER && collapsesAfterSwap(program)) {
-            // Pages from swap take the highest frames and others the lowest, and the new THP must fit between them.
-            spareFolios++;
-        }
-        // As in a real page, the number of granules is a power of two.
-        granules = Integer.highestOneBit(2 * granules - 1);
-        if (filePages > 0 && program.uses(Arg.GROW)) {
-            filePages = program.setup().get(Arg.PAGES);
-        }
+        int addresses = Math.min(Va.MAX, demand.addresses + temporaryPages(program, order));
+        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
+        // As in a real page, the number of granules is a power of two, so round up.
+        int granules = Integer.highestOneBit(2 * demand.granules - 1);
+        return new Bounds(demand.processes, addresses, NODES * framesPerNode, slots, granules, Content.TAGS, CallPlans.DATA_VALUES, profile(program.setup(), design), demand.filePages, order, /* devices= */ 1, /* cont= */ 0, /* regions= */ List.of());
+    }
+
+    private static int framesPerNode(Demand demand) {
+        int order = demand.order;
         // Each process may get its own copy of each page. Large folios need room for one more: such a folio stays
         // allocated while any page of it is in use, beside the copies that have replaced its other pages.
-        int copies = order == 0 || order == Bounds.MAX_ORDER ? processes : processes + 1;
-        int folios = (mappedPages + (1 << order) - 1) >> order;
-        // Few programs copy every page. One that does run out of frames is skipped at that point.
-        int framesPerNode = Math.min(Pfn.MAX / NODES, (folios * copies + spareFolios) << order);
-        if (mappedPages > framesPerNode || filePages > CallPlans.MOST_OFFSETS) {
-            throw new ModelLacks("room for " + Math.max(filePages, mappedPages) + " pages");
-        }
-        int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
-        return new Bounds(
-                processes,
-                Math.min(Va.MAX, addresses + temporaryPages(program, order)),
-                NODES * framesPerNode,
-                        slots,
-                granules,
-                Content.TAGS,
-                CallPlans.DATA_VALUES,
-                profile(program.setup(), design),
-                filePages,
-                order,
-                1,
-                0,
-                List.of());
+        int copies = order == 0 || order == Bounds.MAX_ORDER ? demand.processes : demand.processes + 1;
+        int folios = (demand.mappedPages + (1 << order) - 1) >> order;
+        // Few programs copy every page, so the cap rarely matters. A case that runs out of frames is skipped then.
+        return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) << order);
     }
 
     private static boolean usesFile(Call call) {

@@ -42,6 +42,24 @@ public final class CaseRunner {
 
     private static final int MOST_STEPS = 200_000;
 
+    /** What the runs of one case have found so far. {@link CaseResult} explains the fields. */
+    private static final class Findings {
+        final Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
+        final Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
+        final Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
+        int failedRuns;
+
+        void addFailure(CaseResult.FailedRun run) {
+            failedRuns++;
+            failures.putIfAbsent(run.divergence().brief(), run);
+        }
+
+        void addOutcome(Answer outcome, SizedRun steps, CaseRun run) {
+            outcomes.merge(outcome, new CaseResult.Runs(1, steps, run.release()), CaseResult.Runs::plus);
+            run.limits().forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).addAll(facts));
+        }
+    }
+
     private final Design design;
     private final Compare compare;
     private final long mostWork;
@@ -95,10 +113,7 @@ public final class CaseRunner {
 
     /** Makes runs until {@link Decisions} has no more, or the budget is used up. */
     private CaseResult explore(Litmus test, Litmus.Case testCase, Bounds bounds) throws ModelLacks, NotApplicable {
-        Map<Answer, CaseResult.Runs> outcomes = new LinkedHashMap<>();
-        Map<String, CaseResult.FailedRun> failures = new LinkedHashMap<>();
-        Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
-        int failedRuns = 0;
+        Findings findings = new Findings();
         Decisions decisions = new Decisions();
         SetupEffects effects = new SetupEffects(testCase.program(), test.namesSwap());
         DataValues data = new DataValues(testCase.program());
@@ -113,7 +128,7 @@ public final class CaseRunner {
                 stepsOfCalls = List.copyOf(run.ops());
                 end(run);
             } catch (ModelLacks lack) {
-                if (failures.isEmpty()) {
+                if (findings.failures.isEmpty()) {
                     throw lack;
                 }
                 // A SKIP would hide the failures of earlier runs.
@@ -121,27 +136,14 @@ public final class CaseRunner {
             }
             Divergence divergence = run.divergence();
             if (divergence != null) {
-                failedRuns++;
-                failures.putIfAbsent(divergence.brief(), new CaseResult.FailedRun(bounds, run.ops(), divergence));
+                findings.addFailure(new CaseResult.FailedRun(bounds, run.ops(), divergence));
             } else {
-                SizedRun steps = new SizedRun(bounds, stepsOfCalls);
-                outcomes.merge(outcome, new CaseResult.Runs(1, steps, caseRun.release()), CaseResult.Runs::plus);
-                caseRun.limits()
-                        .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
-                                .addAll(facts));
+                findings.addOutcome(outcome, new SizedRun(bounds, stepsOfCalls), caseRun);
             }
             work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
-        List<String> notes = outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
-        return new CaseResult(
-                null,
-                outcomes,
-                limits,
-                List.copyOf(failures.values()),
-                failedRuns,
-                effects.injectedRuns(),
-                notes,
-                decisions.leftOut());
+        List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
+        return new CaseResult(/* skipReason= */ null, findings.outcomes, findings.limits, List.copyOf(findings.failures.values()), findings.failedRuns, effects.injectedRuns(), notes, decisions.leftOut());
     }
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {
@@ -149,7 +151,10 @@ public final class CaseRunner {
         return ModelSize.entries(bounds) > MOST_ENTRIES_COMPARED ? run.compareEvery(MOST_STEPS) : run;
     }
 
-    /** Tears the machine down, which also checks the design for leaks. */
+    /**
+     * Runs the cleanup steps, in which the design is checked once more. Throws if the run was cut off at
+     * {@link #MOST_STEPS}.
+     */
     private static void end(LiveRun run) throws ModelLacks {
         Cleanup.end(run);
         if (run.isOver() && !run.hasFailed()) {

@@ -62,7 +62,8 @@ final class DataValues {
                 }
             }
         }
-        // The kernel also looks at data, to find zero-filled and equal pages. One value for a page must suffice for that.
+        // The kernel also looks at data, to find zero-filled and equal pages. One value for a page must suffice for
+        // that.
         boolean hasUnevenPages = variesByGranule || granuleRanges.size() > 1;
         boolean usesKsm = program.calls().stream().anyMatch(call -> call.type() == CallType.KSM);
         if (hasUnevenPages && (usesKsm || bytes.contains(0))) {

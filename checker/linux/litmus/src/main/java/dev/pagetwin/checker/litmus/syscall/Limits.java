@@ -169,7 +169,8 @@ public final class Limits {
         }
         if (step.race() || first.has(Arg.KILL)) {
             for (Call call : step.calls()) {
-                // The executor has one address tag for all threads, and a racing call could remove the reason for an error.
+                // The executor has one address tag for all threads, and a racing call could remove the reason for an
+                // error.
                 if (call.tagsAddress() || call.has(Arg.ERROR)) {
                     return false;
                 }

@@ -51,6 +51,7 @@ final class Reads {
         return vma.has(Flag.MTE) && vma.permits(Flag.READ);
     }
 
+    /** Judges a read of these fields on each page of the call. */
     private static Rule.Judge reading(Field... fields) {
         return (before, call, seen) -> {
             Memory memory = before;
@@ -72,7 +73,8 @@ final class Reads {
             if (field == Field.TAG
                     && !memory.page(pageRange).vma().has(Flag.MTE)
                     && !call.type().byGuest()) {
-                // Without PROT_MTE every tag must read as 0. That tells nothing about the page, so only the check counts.
+                // Without PROT_MTE every tag must read as 0. That tells nothing about the page, so only the check
+                // counts.
                 matching(Set.of(Content.ZERO), call, i, field, seen);
             } else {
                 matching = matching(matching, call, i, field, seen);

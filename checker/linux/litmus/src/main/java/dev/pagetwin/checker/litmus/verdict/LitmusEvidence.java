@@ -177,7 +177,10 @@ public sealed interface LitmusEvidence {
             return message.toString();
         }
 
-        /** The headings of the columns that have such a verdict. Empty if none has. */
+        /**
+         * The headings of the columns that have such a verdict; empty if none has. A column's result is named
+         * {@code TEST on HEADING}.
+         */
         private Optional<String> headings(Predicate<TestResult> verdict) {
             String prefix = table.test().name() + " on ";
             return ofColumns.stream()

@@ -106,9 +106,11 @@ public final class Compatibility {
 
     /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
     private static boolean reportsPolicy(Call call, Mismatch result) {
-        boolean countsPages =
-                call.type() == CallType.INSPECT && result.allowed().get(0) >= 0;
-        return result.found() >= 0 && (call.type() == CallType.MIGRATE || countsPages && !isShortRead(call, result));
+        if (result.found() < 0) {
+            return false;
+        }
+        boolean countsPages = call.type() == CallType.INSPECT && result.allowed().get(0) >= 0;
+        return call.type() == CallType.MIGRATE || (countsPages && !isShortRead(call, result));
     }
 
     /**
@@ -178,8 +180,8 @@ public final class Compatibility {
                 return zeroPage;
             }
         }
-        SyscallOracle oracle = SyscallOracle.initial(
-                program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0));
+        Call checkedSetup = program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0);
+        SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
             if (step.predict(oracle.memory()) == null) {
@@ -210,7 +212,9 @@ public final class Compatibility {
         if (difference.kind() != Kind.WRONG_FAULT) {
             List<Long> values = List.of(difference.found(), difference.allowed().get(0));
             boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
-            return discardable ? filled || values.contains(0L) : filled && values.contains(0L);
+            boolean readsZero = values.contains(0L);
+            // One kernel reads what the handler has filled in, or zeros, where the other has kept or lacked the page.
+            return discardable ? (filled || readsZero) : (filled && readsZero);
         }
         boolean mayBeMissing = discardable
                 || onBase.content().equals(Content.ZERO)
@@ -236,9 +240,9 @@ public final class Compatibility {
         BitSet reached = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {
-                reached.set(
-                        program.uses(Arg.GROWSDOWN) ? 0 : call.va(),
-                        call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end());
+                int start = program.uses(Arg.GROWSDOWN) ? 0 : call.va();
+                int end = call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end();
+                reached.set(start, end);
             } else if (call.type().takes(Arg.TO)
                     && !reached.get(call.va(), call.range().end()).isEmpty()) {
                 reached.set(call.get(Arg.TO), call.destination().end());
