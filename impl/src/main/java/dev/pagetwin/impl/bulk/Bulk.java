@@ -137,8 +137,8 @@ public final class Bulk {
     }
 
     /**
-     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done, each after
-     * {@code mprotect.clear-tags} where a page has no tags yet.
+     * {@code mprotect}, then {@code mprotect.change-pte} until the range is done. Where a page needs tags and has none
+     * yet, {@code mprotect.clear-tags} comes first.
      */
     public long mprotect(int mm, @VpnNo int va, int len, Prot prot, boolean mte) {
         long result = steps.mprotect.mprotect(mm, va, len, prot, mte);
@@ -172,10 +172,15 @@ public final class Bulk {
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         long result = steps.mremap.mremap(mm, va, len, size, to);
-        if (result != ResultCode.OK || !k.calls.is(mm, CallKind.MOVING)) {
-            return result == ResultCode.OK ? finishZapping(mm) : result;
+        if (result != ResultCode.OK) {
+            return result;
+        }
+        if (!k.calls.is(mm, CallKind.MOVING)) {
+            // The VMA was resized in place.
+            return finishZapping(mm);
         }
         boolean batching = canBatch();
+        // The call has no next PTE to move until the destination and the truncated tail are empty.
         if (batching && k.calls.next(mm) == Ids.NO_VPN) {
             zapDestinationAndTail(mm, va, len, size, to);
             steps.mremap.startIfClear(mm);
@@ -228,8 +233,10 @@ public final class Bulk {
                 return result;
             }
             i++;
-
-            i += batching ? populateFollowing(mm, at, page, len - i, value) : 0;
+            if (batching) {
+                // The steps have checked the VMA, so the fast path can do the following pages with the same flags.
+                i += populateFollowing(mm, at, page, len - i, value);
+            }
         }
         return ResultCode.OK;
     }
@@ -360,9 +367,14 @@ public final class Bulk {
     }
 
     /**
-     * For each swap entry of the range: {@code swap-in.lookup}; {@code swap-in.read} into the next free frame from
-     * {@code firstPage}, if the page is not in the swap cache; {@code swap-in.map}; and {@code free-swap} if the swap
-     * count is 0.
+     * Faults in each swap entry of the range:
+     *
+     * <ol>
+     *   <li>{@code swap-in.lookup}.
+     *   <li>{@code swap-in.read} into the next free frame from {@code firstPage}, unless the page is in the swap cache.
+     *   <li>{@code swap-in.map}.
+     *   <li>{@code free-swap} if the swap count is now 0.
+     * </ol>
      */
     public long swapIn(int mm, @VpnNo int va, int len, @PfnNo int firstPage) {
         if (va + len > k.geometry.vas()) {

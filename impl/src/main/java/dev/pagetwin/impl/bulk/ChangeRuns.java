@@ -30,7 +30,7 @@ final class ChangeRuns extends PteRuns {
         int at = tables.index(mm, va);
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
-        boolean canUseFastLoop = hookAffectsTaggedOnly();
+        boolean canUseFastLoop = setPteAtMostInitsTags();
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
         // The attributes (a PTE without its PFN) that were last seen, and what mprotect makes of them.
         long from = PteCodec.NONE;
@@ -50,6 +50,7 @@ final class ChangeRuns extends PteRuns {
                         FastLoop.PROTECT_BY_PAGE,
                         rewriteAttributes(ptes, at + i, count - i, from, to, frameWords, FrameWord.requiredBits(exposesTags, makesWritable)));
             }
+            // If the attributes are still the same, no fast loop could handle this PTE.
             if (i < count && PteCodec.withoutPfn(ptes[at + i]) == from) {
                 if (!protectOne(mm, Ids.vpn(va + i), at + i, path.changed(ptes[at + i], vma))) {
                     break;
@@ -105,7 +106,7 @@ final class ChangeRuns extends PteRuns {
             }
             k.arch.clearTags(pfn);
             k.arch.setPte(mm, va, target);
-        } else if (hookApplies(target, pfn)) {
+        } else if (needsSetPteHook(target, pfn)) {
             k.arch.setPte(mm, va, target);
         }
         ptes[at] = target;

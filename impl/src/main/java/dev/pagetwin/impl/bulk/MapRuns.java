@@ -35,7 +35,7 @@ final class MapRuns extends PteRuns {
         if (PteCodec.isSwap(firstPte)) {
             return forkSwapped(mm, child, va, count);
         }
-        boolean canUseFastLoop = copyIdle && hookAffectsTaggedOnly() && frames.wordsHoldAllState();
+        boolean canUseFastLoop = copyIdle && setPteAtMostInitsTags() && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
@@ -56,9 +56,9 @@ final class MapRuns extends PteRuns {
      * {@code to}. Stops at a PTE whose tag access differs from the first's, and at a page that is large or needs its
      * tags initialised. Returns the number of PTEs.
      */
-    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean hookApplies) {
+    private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean needsSetPteHook) {
         long exposure = PteCodec.exposure(ptes[from]);
-        long shareMask = FrameWord.shareMask(hookApplies && PteCodec.exposesTags(exposure));
+        long shareMask = FrameWord.shareMask(needsSetPteHook && PteCodec.exposesTags(exposure));
         for (int i = 0; i < count; i++) {
             long pte = ptes[from + i];
             if (PteCodec.exposure(pte) != exposure || ptes[to + i] != PteCodec.NONE) {
@@ -86,7 +86,7 @@ final class MapRuns extends PteRuns {
         long shared = PteCodec.wrprotect(pte);
         long copy = PteCodec.mkYoung(shared);
         @PfnNo int pfn = PteCodec.pfn(pte);
-        if (hookApplies(copy, pfn) || !frames.duplicate(pfn)) {
+        if (needsSetPteHook(copy, pfn) || !frames.duplicate(pfn)) {
             return false;
         }
         ptes[from] = shared;
@@ -128,7 +128,7 @@ final class MapRuns extends PteRuns {
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
         long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
-        boolean canUseFastLoop = prepInitsTags && hookAffectsTaggedOnly();
+        boolean canUseFastLoop = prepInitsTags && setPteAtMostInitsTags();
         boolean tagged = mte && setPteInitsTags;
         int i = 0;
         while (i < count) {
@@ -179,7 +179,7 @@ final class MapRuns extends PteRuns {
         k.arch.prepNewPage(pfn, /* zero= */ true, PteCodec.isTagged(pte));
         frames.setAnonExclusive(pfn, true);
         frames.addRmap(pfn);
-        if (hookApplies(pte, pfn)) {
+        if (needsSetPteHook(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
         ptes[at] = pte;

@@ -85,12 +85,15 @@ abstract class PteRuns {
     }
 
     /** Whether the {@code set_pte_at} hook may have an effect for this PTE. */
-    boolean hookApplies(long pte, @PfnNo int pfn) {
+    boolean needsSetPteHook(long pte, @PfnNo int pfn) {
         return setPteHasEffect && (!setPteInitsTags || (PteCodec.exposesTags(pte) && !frames.tagged(pfn)));
     }
 
-    /** Whether the {@code set_pte_at} hook is a no-op for PTEs without tag access and for pages already tagged. */
-    boolean hookAffectsTaggedOnly() {
+    /**
+     * Whether the {@code set_pte_at} hook does nothing but, at most, initialise tags. It can then be skipped for a PTE
+     * without tag access, and for a page that is tagged already.
+     */
+    boolean setPteAtMostInitsTags() {
         return !setPteHasEffect || setPteInitsTags;
     }
 }

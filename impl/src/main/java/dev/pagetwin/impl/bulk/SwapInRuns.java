@@ -40,7 +40,7 @@ final class SwapInRuns extends PteRuns {
         onlyRestores = design.contains(Guarantee.READ_ONLY_RESTORES);
     }
 
-    // ---- many
+    // ---- a run of pages
 
     /**
      * Swaps in uncached slots of one swap device with swap count 1, into free frames from {@code firstFrame}. Returns
@@ -50,9 +50,7 @@ final class SwapInRuns extends PteRuns {
      */
     int swapInRun(int mm, @VpnNo int va, int max, @PfnNo int firstFrame, boolean fault) {
         byte vma = k.mms.vma(mm, va);
-        boolean canBatch = onlyRestores
-                && hookAffectsTaggedOnly()
-                && (fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm));
+        boolean canBatch = onlyRestores && setPteAtMostInitsTags() && maySwapIn(mm, vma, fault);
         frame = firstFrame;
         if (!canBatch) {
             return 0;
@@ -170,6 +168,11 @@ final class SwapInRuns extends PteRuns {
         return at < frameWords.length && frameWords[at] == FrameWord.UNUSED;
     }
 
+    /** Whether the locks and the VMA's flags permit the fault, or else swapoff. */
+    private boolean maySwapIn(int mm, byte vma, boolean fault) {
+        return fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm);
+    }
+
     /** Whether a private read fault may start in a VMA with these flags. */
     private boolean permitsReadFault(int mm, byte vma) {
         return VmaFlags.mapped(vma)
@@ -213,7 +216,7 @@ final class SwapInRuns extends PteRuns {
         k.arch.swapRestoreFolio(slot, pfn, 1);
         k.arch.restoreOne(mm, va, pte, slot, pfn);
         frames.addRmap(pfn);
-        if (hookApplies(pte, pfn)) {
+        if (needsSetPteHook(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
         ptes[at] = pte;

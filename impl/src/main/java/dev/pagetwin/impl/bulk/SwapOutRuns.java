@@ -16,7 +16,7 @@ import java.util.Set;
 
 /**
  * The fast paths for swap-out to consecutive slots. {@link #swapOutRun} handles a run of pages, as {@link PteRuns}
- * describes, and {@link #swapOut} one page of a design whose hooks must all be called.
+ * describes. {@link #swapOut} handles one page, and works for any design.
  *
  * <p>A run allocates from one swap device and frees no slot. So the preconditions of reclaim, the device states and the
  * free space at higher priorities are read once.
@@ -41,7 +41,7 @@ final class SwapOutRuns extends PteRuns {
         freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
-    // ---- many
+    // ---- a run of pages
 
     /**
      * Swaps out singly referenced pages outside {@code VM_LOCKED} VMAs to consecutive slots. Returns the number of
@@ -61,7 +61,7 @@ final class SwapOutRuns extends PteRuns {
         }
         int at = tables.index(mm, va);
         int device = k.geometry.swapDeviceOf(slot);
-        // The run must end with the swap device.
+        // The slots that are left on this swap device, beyond which the run must not go.
         int slots = k.geometry.firstSlot(device) + k.geometry.slotsPerDevice() - slot;
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, Math.min(max, slots)));
         long firstPte = ptes[at];

@@ -97,8 +97,14 @@ final class ZapRuns extends PteRuns {
         }
         if (swapped) {
             k.zap.freeSwapAndCache(swap.slot(pte));
-        } else if (frames.drop(PteCodec.pfn(pte), PteCodec.isDirty(pte) && k.cache.holds(PteCodec.pfn(pte)))) {
-            free(PteCodec.pfn(pte));
+        } else {
+            @PfnNo int pfn = PteCodec.pfn(pte);
+            // Only a shmem page needs the dirty bit, since its content outlives the PTE.
+            boolean keepsDirty = PteCodec.isDirty(pte) && k.cache.holds(pfn);
+            boolean wasLastReference = frames.drop(pfn, keepsDirty);
+            if (wasLastReference) {
+                free(pfn);
+            }
         }
         return true;
     }

@@ -18,6 +18,7 @@ public enum CallKind {
     SWAPPING_IN,
     /** A swap-in fault that has freed the slot but not yet installed the PTE. */
     INSTALLING,
+    /** A THP collapse that has locked its source pages. */
     COLLAPSING,
     /** {@code PTRACE_POKEMTETAGS} has written a tag and still holds a page reference. */
     POKING,

@@ -91,14 +91,14 @@ public final class Calls {
         begin(mm, CallKind.NONE, UNUSED_VPN);
     }
 
-    /** The populated PTEs from first to last are still to be zapped. */
+    /** Records a zap that has yet to clear the populated PTEs from {@code first} to {@code lastVa}. */
     public void zap(int mm, @VpnNo int first, @VpnNo int lastVa, ZapReason why) {
         begin(mm, CallKind.ZAPPING, first);
         last[mm] = lastVa;
         reason[mm] = (byte) why.ordinal();
     }
 
-    /** The populated PTEs from next on are still to be copied to the child. */
+    /** Records a fork that has yet to copy the populated PTEs from {@code next} on to the child. */
     public void fork(int mm, int childMm, @VpnNo int next) {
         begin(mm, CallKind.FORKING, next);
         child[mm] = childMm;
@@ -212,9 +212,9 @@ public final class Calls {
     }
 
     /** Replaces the call in progress with one of this kind, whose other fields are all 0. */
-    private void begin(int mm, CallKind value, @VpnNo int at) {
-        forks += (value == CallKind.FORKING ? 1 : 0) - (is(mm, CallKind.FORKING) ? 1 : 0);
-        kind[mm] = (byte) value.ordinal();
+    private void begin(int mm, CallKind callKind, @VpnNo int at) {
+        forks += (callKind == CallKind.FORKING ? 1 : 0) - (is(mm, CallKind.FORKING) ? 1 : 0);
+        kind[mm] = (byte) callKind.ordinal();
         va[mm] = at;
         last[mm] = UNUSED_VPN;
         reason[mm] = 0;
@@ -234,8 +234,8 @@ public final class Calls {
         return KINDS[kind[mm]];
     }
 
-    public boolean is(int mm, CallKind value) {
-        return kind[mm] == value.ordinal();
+    public boolean is(int mm, CallKind callKind) {
+        return kind[mm] == callKind.ordinal();
     }
 
     /** The next PTE, or the page of the fault. */
@@ -372,7 +372,7 @@ public final class Calls {
         return unusedFieldsAreZero(mm) ? "" : "the call has a field that its kind does not use";
     }
 
-    /** The fields {@link #last} and {@link #page} may also be -1, for "none". */
+    /** Whether each field is within the geometry. {@link #last} and {@link #page} may also be -1, for "none". */
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
         return isIndex(va[mm], geometry.vas())

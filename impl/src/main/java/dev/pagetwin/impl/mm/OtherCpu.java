@@ -109,7 +109,7 @@ public final class OtherCpu {
         if (readerBudget > 0 && --readerBudget == 0) {
             throw new ReaderWaits();
         }
-        if (!beforeWrite && (access == RacingAccess.GUP || readMm == mm && readVa == va)) {
+        if (!beforeWrite && (access == RacingAccess.GUP || (readMm == mm && readVa == va))) {
             countDown();
         }
     }
@@ -168,6 +168,7 @@ public final class OtherCpu {
     }
 
     private void readInsideStep() {
+        // An attempt reads the PTE and its block. The factor 2 is a margin.
         readerBudget = READER_ATTEMPTS * 2 * (contPtes + 1);
         try {
             readLockless();

@@ -126,17 +126,17 @@ final class PteCounts {
 
     /** Describes an inconsistent counter, or returns an empty string. */
     String malformed(long[] words) {
-        PteCounts recount = recounted == null ? new PteCounts(words.length) : recounted;
-        recounted = recount;
-        recount.recount(words);
+        PteCounts actual = recounted == null ? new PteCounts(words.length) : recounted;
+        recounted = actual;
+        actual.recount(words);
         for (int i = 0; i < blocks.length; i++) {
-            if (i % (1 << KIND_BITS) != EMPTY && blocks[i] != recount.blocks[i]) {
-                return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has " + recount.blocks[i];
+            if (i % (1 << KIND_BITS) != EMPTY && blocks[i] != actual.blocks[i]) {
+                return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has " + actual.blocks[i];
             }
         }
         for (int i = 0; i < groups.length; i++) {
-            if (i % (1 << KIND_BITS) != EMPTY && groups[i] != recount.groups[i]) {
-                return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has " + recount.groups[i];
+            if (i % (1 << KIND_BITS) != EMPTY && groups[i] != actual.groups[i]) {
+                return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has " + actual.groups[i];
             }
         }
         return "";

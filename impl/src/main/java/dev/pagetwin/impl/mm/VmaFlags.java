@@ -31,7 +31,7 @@ public final class VmaFlags {
 
     /** Replaces the protection and {@code VM_MTE}, keeping the other flags. */
     public static byte changed(byte flags, Prot prot, boolean mte) {
-        return (byte) (of(prot, mte) | flags & (SHARED | LOCKED | DONTCOPY | WIPEONFORK));
+        return (byte) (of(prot, mte) | (flags & (SHARED | LOCKED | DONTCOPY | WIPEONFORK)));
     }
 
     /** Sets or clears {@code VM_LOCKED}. */
@@ -72,7 +72,7 @@ public final class VmaFlags {
     }
 
     public static Prot prot(byte flags) {
-        return PROTS[flags >> PROT_SHIFT & PROT_MASK];
+        return PROTS[(flags >> PROT_SHIFT) & PROT_MASK];
     }
 
     public static boolean shared(byte flags) {

@@ -9,7 +9,7 @@ public final class NibbleTags {
 
     /** The tag of one granule, 0 to 15, of the page whose tags begin at this byte. */
     public static int get(byte[] packed, int base, int granule) {
-        return packed[base + (granule >> 1)] >>> shift(granule) & 0xf;
+        return (packed[base + (granule >> 1)] >>> shift(granule)) & 0xf;
     }
 
     /** Sets a granule's tag to the low 4 bits of {@code tag}. */
@@ -31,6 +31,7 @@ public final class NibbleTags {
         }
     }
 
+    /** The position of a granule's tag within its byte: 0 or 4. */
     private static int shift(int granule) {
         return (granule & 1) << 2;
     }

@@ -17,6 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The shared zero page: a first read maps it, a first write replaces it. It has no refcount, mapcount or flags here.
+ *
+ * <p>Two more steps concern it: {@link #remap} after a migration, and {@link #skip} in fork.
  */
 public class ZeroPage extends KernelPath {
     private final Migrate migrate;
@@ -113,12 +115,12 @@ public class ZeroPage extends KernelPath {
         return rejection == null && !isUnused(pfn) ? Rejection.DIFFERENT : rejection;
     }
 
-    /** {@code pages_identical} with the zero page: a tagged page is equal to no other. */
+    /** {@code pages_identical} with the zero page: whether the page is filled with zeroes and untagged. */
     protected boolean isUnused(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0 && !k.storage.tagged(pfn);
     }
 
-    /** {@code vma_needs_copy} is false: fork passes over a PTE of the zero page. */
+    /** Fork skips a PTE of the zero page, as it does when {@code vma_needs_copy} is false. */
     public long skip(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.FORKING);
         if (rejection != null) {

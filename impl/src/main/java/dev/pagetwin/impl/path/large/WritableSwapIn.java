@@ -19,7 +19,11 @@ public class WritableSwapIn extends KernelPath {
         this.swapInFree = swapInFree;
     }
 
-    /** Ends the swap fault in progress. Fails with EAGAIN if the folio or PTE changed. */
+    /**
+     * Ends the swap fault in progress. Fails with EAGAIN if the folio or PTE changed.
+     *
+     * @param large whether to map a whole large folio
+     */
     public long writableSwapIn(int mm, boolean large) {
         if (large) {
             return largeSwapIn.finishFault(mm, /* writable= */ true);

@@ -15,6 +15,7 @@ public class SoftOffline extends KernelPath {
         super(k);
     }
 
+    /** Ends a migration whose folio has moved and is remapped, and takes the source frame out of use. */
     public long softOffline(@PfnNo int pfn) {
         Rejection rejection = guard(pfn);
         if (rejection != null) {

@@ -28,6 +28,7 @@ public class Unuse extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Requires a swap entry on the device under swapoff, whose page is in the swap cache. */
     private @Nullable Rejection guard(int mm, @VpnNo int va) {
         if (!k.swap.anyDeviceIs(SwapDeviceState.IN_SWAPOFF)) {
             return Rejection.NO_SWAPOFF_RUNNING;

@@ -11,7 +11,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A write fault whose tagged allocation waits until data has migrated out of its tag storage. {@link Storage} ends it.
+ * A write fault in a tagged VMA whose new folio has no tag storage yet, because data must first migrate out of its
+ * blocks. This class allocates the folio and starts the reservation. The steps of {@link Storage} then complete it and
+ * map the folio, or fail.
  */
 public class TaggedAlloc extends KernelPath {
     public TaggedAlloc(Core k) {
@@ -35,7 +37,7 @@ public class TaggedAlloc extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** Zeroes only the data, since the tag storage is not the folio's yet. */
+    /** Allocates the folio and zeroes only its data, since it has no tag storage yet. */
     protected void alloc(@PfnNo int pfn, int order) {
         k.pages.alloc(pfn, order, /* zero= */ true, /* tagged= */ false);
     }

@@ -69,7 +69,7 @@ public class TagRuns {
 
     private int zeroParameter;
     private int otherParameter;
-    private int bits;
+
 
     // The state of append(): the bits that do not fill a byte yet, their number, and the index of the next byte.
     private long gathered;
@@ -129,8 +129,9 @@ public class TagRuns {
         }
         zeroParameter = cheapest(zeroSums);
         otherParameter = cheapest(otherSums);
-        bits = HEADER_BITS + tagBits + lane(zeroSums, zeroParameter) + lane(otherSums, otherParameter) + 1;
-        return bits;
+        int lengthBits = lane(zeroSums, zeroParameter) + lane(otherSums, otherParameter);
+        int endMarkBits = 1;
+        return HEADER_BITS + tagBits + lengthBits + endMarkBits;
     }
 
     /** The number of runs to encode: all of them, unless a seeded bug overrides this. */
