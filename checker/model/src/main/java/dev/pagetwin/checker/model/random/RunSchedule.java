@@ -86,17 +86,7 @@ public final class RunSchedule {
     private static final int MAX_SHORT_STEPS = 600;
     private static final int MAX_STRESS_STEPS = 48_000;
 
-    /** The first lap of stress runs is spread evenly over so many runs. */
-    private static final int RUNS_IN_FIRST_LAP = 700;
-
-    /**
-     * For a design that changes core mm, the first lap begins after so many runs. Such a change is most likely wrong in
-     * some interleaving, which short runs find best. For a design of hooks the lap begins at once.
-     */
-    private static final int RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM = 3_000;
-
-    /** Later stress runs are rarer, since each costs as much as dozens of short runs. */
-    private static final int RUNS_PER_LATER_STRESS_RUN = 600;
+    
 
     /** In the search for a {@link ShorterFailure}, one in so many runs is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
@@ -137,11 +127,7 @@ public final class RunSchedule {
     /** The sweeps, for a design with page tables of its own. They take the place of the first continued runs. */
     private final List<CleanFolioRun> sweeps;
 
-    /** The number of stress machines in the first lap; 0 if the search has no stress runs. */
-    private final int stressSizeCount;
-
-    /** The machines of the stress runs that apply to the design, by lap. */
-    private final Map<Long, List<StressSize>> laps = new ConcurrentHashMap<>();
+    private final StressLaps stressLaps;
 
     private final List<ExhaustiveRun> exhaustiveRuns;
 
@@ -220,14 +206,7 @@ public final class RunSchedule {
         this.freshStarts = DesignPresets.applying(presets, design).stream()
                 .map(preset -> new Start(preset, List.of(), variants.apply(preset)))
                 .toList();
-        this.replayStarts = bugRuns.stream()
-                .filter(bugRun -> design.skipReason(bugRun.preset().bounds()) == null)
-                // A failure reads best in a preset that is meant for this kind of design, so those come first.
-                .sorted(Comparator.comparing((SeededBugRun bugRun) ->
-                        !DesignPresets.fitting(bugRun.preset(), design).equals(bugRun.preset())))
-                .map(bugRun -> new Start(
-                        DesignPresets.fitting(bugRun.preset(), design), bugRun.ops(), variants.apply(bugRun.preset())))
-                .toList();
+        this.replayStarts = replayStarts(design, bugRuns, variants);
         this.continuedStarts = isFullSearch
                 ? replayStarts.stream()
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
@@ -237,12 +216,37 @@ public final class RunSchedule {
                 .filter(start -> design.skipReason(start.preset().bounds()) == null)
                 .map(start -> new Start(start.preset(), start.ops(), variants.apply(start.preset())))
                 .toList();
-        this.sweeps = !continuedStarts.isEmpty() && design.cpus().size() > 1 && compare != Compare.RESULTS
-                ? CleanFolioRun.all(design.cpus())
-                : List.of();
-        this.stressSizeCount = isFullSearch ? stressSizesFor(design, 0).size() : 0;
+        boolean hasOwnPageTables = design.cpus().size() > 1;
+        boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && compare != Compare.RESULTS;
+        this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
+        this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
         this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
         this.wholeCallPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
+    }
+
+    /**
+     * One start for each seeded bug that applies to the design. Those whose preset suits the design without changes
+     * come first, because a failure reads best there.
+     */
+    private static List<Start> replayStarts(
+            Design design, List<SeededBugRun> bugRuns, Function<Preset, List<Preset>> variants) {
+        List<Start> unchanged = new ArrayList<>();
+        List<Start> adapted = new ArrayList<>();
+        for (SeededBugRun bugRun : bugRuns) {
+            if (design.skipReason(bugRun.preset().bounds()) != null) {
+                continue;
+            }
+            Preset fitted = DesignPresets.fitting(bugRun.preset(), design);
+            Start start = new Start(fitted, bugRun.ops(), variants.apply(bugRun.preset()));
+            if (fitted.equals(bugRun.preset())) {
+                unchanged.add(start);
+            } else {
+                adapted.add(start);
+            }
+        }
+        List<Start> starts = new ArrayList<>(unchanged);
+        starts.addAll(adapted);
+        return List.copyOf(starts);
     }
 
     /** A preset, and the steps with which runs in it begin. */
@@ -263,6 +267,7 @@ public final class RunSchedule {
             this.swapsOut = preset.swapsOut();
             this.variants = new ArrayList<>(variants);
             if (!ops.isEmpty() && !ModelSize.isLarge(preset.bounds())) {
+                // Given steps may also be continued with every operation, on a slightly larger machine.
                 this.variants.add(DesignPresets.widened(variants.get(0)));
             }
         }
@@ -304,14 +309,14 @@ public final class RunSchedule {
 
     /** Says, for the report, which stress machines a search of so many runs has tested. */
     public String describeStressRuns(long runs) {
-        if (stressSizeCount == 0) {
+        if (stressLaps.runsPerLap() == 0) {
             return "none, since presets were named";
         }
-        long stressRuns = stressRunsBefore(Math.max(0, runs - replays()));
-        if (stressRuns < stressSizeCount) {
-            return "only " + stressRuns + " of " + stressSizeCount + " machines, since the search was short";
+        long stressRuns = stressLaps.runsAmong(Math.max(0, runs - replays()));
+        if (stressRuns < stressLaps.runsPerLap()) {
+            return "only " + stressRuns + " of " + stressLaps.runsPerLap() + " machines, since the search was short";
         }
-        return Phrases.count(stressRuns, "run") + " on " + stressSizeCount + " machines, " + StressSize.describe(lap(0));
+        return Phrases.count(stressRuns, "run") + " on " + stressLaps.runsPerLap() + " machines, " + StressSize.describe(stressLaps.lap(0));
     }
 
     /**
@@ -324,8 +329,8 @@ public final class RunSchedule {
             return replay(replayStarts.get((int) number));
         }
         long afterReplays = number - replays();
-        long stressRuns = stressRunsBefore(afterReplays);
-        boolean isStressRunDue = stressRunsBefore(afterReplays + 1) > stressRuns;
+        long stressRuns = stressLaps.runsAmong(afterReplays);
+        boolean isStressRunDue = stressLaps.runsAmong(afterReplays + 1) > stressRuns;
         if (isStressRunDue) {
             return stressRun(stressRuns, seed);
         }
@@ -362,7 +367,7 @@ public final class RunSchedule {
 
     /** The run with this number in the search for a {@link ShorterFailure}: only random runs, and many stress runs. */
     PlannedRun retry(long number, long seed) {
-        return stressSizeCount > 0 && number % RETRIES_PER_STRESS_RUN == 0
+        return stressLaps.runsPerLap() > 0 && number % RETRIES_PER_STRESS_RUN == 0
                 ? stressRun(number / RETRIES_PER_STRESS_RUN, seed)
                 : newShortRun(number - number / RETRIES_PER_STRESS_RUN, seed);
     }
@@ -419,7 +424,7 @@ public final class RunSchedule {
                     + " on a clean folio");
         }
         if (parts.isEmpty()) {
-            return stressSizeCount == 0 ? "nothing, since presets were named" : "nothing";
+            return stressLaps.runsPerLap() == 0 ? "nothing, since presets were named" : "nothing";
         }
         return String.join("; ", parts);
     }
@@ -427,17 +432,17 @@ public final class RunSchedule {
     /** Whether a search of so many runs includes all exhaustive runs and all sweeps. */
     private boolean hasFinishedExhaustiveRuns(long runs) {
         long turns = Math.max(0, runs - replays());
-        long nonStressRuns = turns - stressRunsBefore(turns);
+        long nonStressRuns = turns - stressLaps.runsAmong(turns);
         long exhaustiveDone = exhaustiveRunsBefore(nonStressRuns);
         return exhaustiveDone >= exhaustiveRuns.size() && nonStressRuns - exhaustiveDone >= MAX_SHORT_RUNS_PER_SWEEP * sweeps.size();
     }
 
     /** Says what a search of so many runs leaves out of a default search, and why. Empty if nothing. */
     public List<String> leftOut(long runs) {
-        if (stressSizeCount == 0) {
+        if (stressLaps.runsPerLap() == 0) {
             return List.of("other presets and real sizes, since presets were named");
         }
-        boolean complete = stressRunsBefore(Math.max(0, runs - replays())) >= stressSizeCount && hasFinishedExhaustiveRuns(runs);
+        boolean complete = stressLaps.runsAmong(Math.max(0, runs - replays())) >= stressLaps.runsPerLap() && hasFinishedExhaustiveRuns(runs);
         return complete ? List.of() : List.of("some real sizes or exhaustive runs, since the search was short");
     }
 
@@ -474,16 +479,7 @@ public final class RunSchedule {
                 run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
     }
 
-    /** The number of stress runs among so many runs after the replays. They are dense in the first lap, then rare. */
-    private long stressRunsBefore(long afterReplays) {
-        long lapStart = design.hasOnlyHooks() ? 0 : RUNS_BEFORE_STRESS_RUNS_OF_CORE_MM;
-        long lapEnd = lapStart + RUNS_IN_FIRST_LAP;
-        if (stressSizeCount == 0 || afterReplays <= lapEnd) {
-            long runsIntoLap = Math.max(0, afterReplays - lapStart);
-            return runsIntoLap * stressSizeCount / RUNS_IN_FIRST_LAP;
-        }
-        return stressSizeCount + (afterReplays - lapEnd) / RUNS_PER_LATER_STRESS_RUN;
-    }
+    
 
     /** Plans the replay of a seeded bug's steps. A design that uses trylocks takes them twice. */
     private PlannedRun replay(Start start) {
@@ -584,23 +580,20 @@ public final class RunSchedule {
      * @throws NoSuchElementException if the design has no such stress run
      */
     public PlannedRun stressRun(Predicate<Preset> wanted, long seed) {
-        return IntStream.range(0, stressSizeCount)
+        return IntStream.range(0, stressLaps.runsPerLap())
                 .mapToObj(turn -> stressRun(turn, seed))
                 .filter(stressRun -> wanted.test(stressRun.preset()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private List<StressSize> lap(long number) {
-        return laps.computeIfAbsent(number, lap -> stressSizesFor(design, lap));
-    }
+    
 
     /** Plans the stress run that follows {@code turn} other stress runs. */
     private PlannedRun stressRun(long turn, long seed) {
-        List<StressSize> sizes = lap(turn / stressSizeCount);
-        StressSize size = sizes.get((int) (turn % stressSizeCount % sizes.size()));
+        StressSize size = stressLaps.sizeOfRun(turn);
         // The first lap keeps the preset's own CPU model, which is the strictest.
-        Preset preset = turn < stressSizeCount ? size.preset() : onRandomCpu(size.preset(), RandomNumbers.of(~seed));
+        Preset preset = turn < stressLaps.runsPerLap() ? size.preset() : onRandomCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,
                 design,
@@ -610,11 +603,5 @@ public final class RunSchedule {
                 run -> new StressRun(size, run, RandomNumbers.of(seed)).run());
     }
 
-    /** The stress machines of a lap that apply to the design. A store of saved tags gets only those that fill swap. */
-    private static List<StressSize> stressSizesFor(Design design, long lap) {
-        return StressSize.ofLap(lap).stream()
-                .filter(size ->
-                        design.skipReason(size.preset().bounds()) == null && (size.fillsSwap() || !design.isStore()))
-                .toList();
-    }
+    
 }

@@ -314,7 +314,7 @@ final class Activities extends KernelGoals {
 
     /** Stores a tag that no page and no slot has yet, so that stale tags show. */
     Goal write(MmId mm, Va va) {
-        Goal store = m -> first(m, new Stg(mm, va, 0, unusedTag(m)), new Store(mm, va, 1));
+        Goal store = m -> first(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, 1));
         return faultIn(mm, va, /* write= */ true, Goal.REACHED).then(store.once());
     }
 

@@ -47,7 +47,7 @@ public final class ActivityRun {
     /** The page that the last activity was about. */
     private int page;
 
-    /** Of four steps that save tags, so many get an allocation failure on average. */
+    /** How many out of four steps that save tags get an allocation failure, on average. */
     private final int failingSavesInFour;
 
     /** Prepares a run that has just begun, on one of the {@link #presets}. */
@@ -63,7 +63,7 @@ public final class ActivityRun {
 
     /** The machines that apply to a design: two private pages, two of shmem, and a folio of four. */
     public static List<Preset> presets(Design design) {
-        Bounds pages = new Bounds(3, 4, 4, 3, 1, 16, 2, Activities.SYNC_DEVICE);
+        Bounds pages = new Bounds(/* mms= */ 3, /* vas= */ 4, /* pages= */ 4, /* slots= */ 3, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, Activities.SYNC_DEVICE);
         Bounds async = pages.withProfile(Activities.ASYNC_DEVICE);
         Bounds folio = pages.withPages(12).withSizes(2, 8, 8).withOrder(2);
         return Stream.of(pages, pages, async, pages.withOffsets(2), folio)
@@ -77,7 +77,8 @@ public final class ActivityRun {
     public void run() {
         RandomRaces.enableIn(run, random);
         MmId first = MmId.of(0);
-        // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large folio.
+        // Some runs start without tags, so that mprotect enables them for single pages. That matters most in a large
+        // folio.
         boolean startsUntagged = random.oneIn(bounds.order() > 0 ? 2 : 8);
         run.take(activities.mmap(first, /* mte= */ !startsUntagged));
         for (Va va : bounds.vaIds().subList(0, bounds.vas() / 2)) {

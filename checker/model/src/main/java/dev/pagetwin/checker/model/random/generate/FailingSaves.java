@@ -41,7 +41,7 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     /** The runs for a design: of a private page, of shmem, and of a folio of four pages. */
     static List<FailingSaves> all(Design design) {
-        Bounds page = new Bounds(1, 2, 2, 2, 1, 16, 2, Activities.SYNC_DEVICE);
+        Bounds page = new Bounds(/* mms= */ 1, /* vas= */ 2, /* pages= */ 2, /* slots= */ 2, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, Activities.SYNC_DEVICE);
         return Stream.of(
                         page,
                         page.withOffsets(1),

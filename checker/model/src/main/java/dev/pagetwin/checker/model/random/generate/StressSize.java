@@ -86,26 +86,26 @@ public record StressSize(Preset preset, int pages, int steps) {
     private static Bounds base(boolean slotCache, boolean async) {
         Profile profile =
                 new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
-        return new Bounds(1, 1, FEW_FRAMES, 1, GRANULES_4K, 16, 1, profile);
+        return new Bounds(/* mms= */ 1, /* vas= */ 1, FEW_FRAMES, /* slots= */ 1, GRANULES_4K, /* tags= */ 16, /* data= */ 1, profile);
     }
 
     /**
      * The machines that are large in one way. {@code withSizes} takes processes, addresses and swap slots, and
-     * {@code withPages} takes frames. The last two arguments of {@code sized} are the pages to fill and the steps.
+     * {@code withPages} takes frames.
      */
     private static List<StressSize> atLimits(RandomNumbers random, int scale) {
         Bounds base = base(random.oneIn(3), random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                sized("full-swap", base.withSizes(2, 640, 320), 300, 4500),
-                sized("history", base.withSizes(2, 12, 8), 6, 40_000),
-                sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), 3, 1200),
-                sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), 24, 100),
-                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, 100),
+                sized("full-swap", base.withSizes(2, 640, 320), /* pages= */ 300, /* steps= */ 4500),
+                sized("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
+                sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
+                sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), /* pages= */ 24, /* steps= */ 100),
+                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, /* steps= */ 100),
                 sized(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
-                        32,
+                        /* pages= */ 32,
                         4000 * scale),
                 sized(
                         "contpte-blocks",
@@ -113,26 +113,26 @@ public record StressSize(Preset preset, int pages, int steps) {
                                 .withSizes(1, 1152, 16)
                                 .withOrder(4)
                                 .withCont(16),
-                        1152,
-                        200),
+                        /* pages= */ 1152,
+                        /* steps= */ 200),
                 sized(
                         "contpte-16k",
                         contpte.withPages(384).withSizes(2, 384, 1).withOrder(7).withCont(128),
-                        256,
-                        100),
+                        /* pages= */ 256,
+                        /* steps= */ 100),
                 sized(
                         "full-tag-blocks",
-                        withTagStorage(base.withSizes(1, 544, 4), 2, 9, randomRegionStart(random))
+                        withTagStorage(base.withSizes(1, 544, 4), /* blocks= */ 2, /* blockPages= */ 9, randomRegionStart(random))
                                 .withOrder(5),
-                        544,
-                        200),
+                        /* pages= */ 544,
+                        /* steps= */ 200),
                 sized(
                         "tag-block-history",
-                        withTagStorage(base.withSizes(2, 8, 4), 3, 1, randomRegionStart(random))
+                        withTagStorage(base.withSizes(2, 8, 4), /* blocks= */ 3, /* blockPages= */ 1, randomRegionStart(random))
                                 .withOrder(1),
-                        6,
+                        /* pages= */ 6,
                         4000 * scale),
-                sized("many-tag-blocks", withTagStorage(base.withSizes(1, 72, 4), 68, 1, randomRegionStart(random)), 72, 100));
+                sized("many-tag-blocks", withTagStorage(base.withSizes(1, 72, 4), /* blocks= */ 68, /* blockPages= */ 1, randomRegionStart(random)), /* pages= */ 72, /* steps= */ 100));
     }
 
     private static int randomRegionStart(RandomNumbers random) {

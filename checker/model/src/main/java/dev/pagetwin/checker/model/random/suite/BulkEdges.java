@@ -64,7 +64,7 @@ final class BulkEdges {
     /** A machine with two devices of {@link #EDGE} slots, or with one that has a second word of slots. */
     static Bounds machine(RandomNumbers random) {
         Bounds bounds = new Bounds(
-                        CHILD.index() + 1, VAS, FRAMES, SLOTS, GRANULES, 16, 16, BulkDraws.profile(random))
+                        CHILD.index() + 1, VAS, FRAMES, SLOTS, GRANULES, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
                 .withOrder(1);
         return random.nextBoolean()
                 ? bounds

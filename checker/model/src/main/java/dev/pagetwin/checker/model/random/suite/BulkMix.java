@@ -122,7 +122,7 @@ final class BulkMix {
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);
             if (!random.oneIn(3) && run.reach(goals.access(mm, va, /* write= */ true))) {
-                run.takeIfEnabled(new Stg(mm, va, 0, 1 + i));
+                run.takeIfEnabled(new Stg(mm, va, /* granule= */ 0, 1 + i));
                 Pfn page = run.machine().mm(mm).page(va);
                 if (page != null && random.nextBoolean()) {
                     run.reach(goals.swapOut(page));

@@ -36,7 +36,7 @@ final class BulkReach {
 
     static Bounds machine(RandomNumbers random) {
         Profile profile = BulkDraws.profile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
-        return new Bounds(2, 3 * MOST_PAGES, 2 * MOST_PAGES, 3 * MOST_PAGES, 1, 2, 2, profile);
+        return new Bounds(/* mms= */ 2, 3 * MOST_PAGES, 2 * MOST_PAGES, 3 * MOST_PAGES, /* granules= */ 1, /* tags= */ 2, /* data= */ 2, profile);
     }
 
     /** @throws Unsupported if a loop leaves PTEs to the slow path */
@@ -52,7 +52,7 @@ final class BulkReach {
         boolean mte = random.nextBoolean();
         run.take(new Mmap(MM, low, pages, Prot.RW, mte));
         // The first page takes the slow path, which checks that the VMA allows the fault.
-        expect(new Bulk.Populate(MM, low, pages, frame, 1), FastLoop.POPULATE, pages - 1);
+        expect(new Bulk.Populate(MM, low, pages, frame, /* data= */ 1), FastLoop.POPULATE, pages - 1);
         expect(new Bulk.Mprotect(MM, low, pages, Prot.NONE, mte), FastLoop.PROTECT, pages);
         expect(new Bulk.Mprotect(MM, low, pages, Prot.RW, mte), FastLoop.PROTECT_BY_PAGE, pages);
         expect(new Bulk.Mremap(MM, low, pages, pages, high), FastLoop.MOVE, pages);

@@ -29,7 +29,7 @@ final class BulkStress {
      * slot that waits in the swap slot cache is not allocated again.
      */
     static Function<RandomNumbers, Bounds> machine(int pages, int granules) {
-        return random -> new Bounds(2, pages, pages, ROUNDS * pages, granules, 16, 16, BulkDraws.profile(random));
+        return random -> new Bounds(/* mms= */ 2, pages, pages, ROUNDS * pages, granules, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random));
     }
 
     /** Swaps out a range of tagged pages, replaces a part of it in each round, and finally brings everything back. */
@@ -38,7 +38,7 @@ final class BulkStress {
         int granules = run.machine().bounds().granules();
         Va start = Va.of(0);
         fill(run, start, pages, 1);
-        run.take(new Bulk.SetTags(MM, start, pages, granules, 15));
+        run.take(new Bulk.SetTags(MM, start, pages, granules, /* tag= */ 15));
         run.take(new Bulk.SwapOut(MM, start, pages, SlotId.of(0)));
         for (int round = 0; round < ROUNDS; round++) {
             int len = pages / 4 + random.nextInt(pages / 4);
@@ -48,7 +48,7 @@ final class BulkStress {
             // The number of objects selects the size class of a compressed store. The last page keeps tag 0.
             run.take(new Bulk.SetTags(MM, va, len - 1, random.ofAnyScale(granules), 1 + random.nextInt(15)));
             // These size classes are the same in each round, so that their memory is reused.
-            run.take(new Bulk.SetTags(MM, va, len / 2, 16 + round, 15));
+            run.take(new Bulk.SetTags(MM, va, len / 2, 16 + round, /* tag= */ 15));
             run.take(new Bulk.SetTags(MM, va, len / 4, granules, 15 - round));
             run.take(new Bulk.SwapOut(MM, va, len, SlotId.of(0)));
         }

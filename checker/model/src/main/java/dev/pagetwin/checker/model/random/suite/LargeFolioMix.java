@@ -69,7 +69,7 @@ final class LargeFolioMix {
 
     static Bounds machine(RandomNumbers random) {
         int order = 1 + random.nextInt(2);
-        return new Bounds(2, VAS, (FOLIOS + 1) << order, FOLIOS << order, 1, 16, 2, BulkDraws.profile(random))
+        return new Bounds(/* mms= */ 2, VAS, (FOLIOS + 1) << order, FOLIOS << order, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, BulkDraws.profile(random))
                 .withOrder(order)
                 .withCont(random.oneIn(4) ? 2 : 0);
     }
@@ -107,7 +107,7 @@ final class LargeFolioMix {
             Va va = start.plus(first);
             Pfn page = Pfn.of(first);
             run.take(random.oneIn(3) ? new Large.Fault(mm, va, order, page) : new Pmd.Fault(mm, va, page));
-            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), 0, 1 + first));
+            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), /* granule= */ 0, 1 + first));
         }
     }
 

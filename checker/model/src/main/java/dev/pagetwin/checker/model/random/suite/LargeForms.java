@@ -54,7 +54,7 @@ final class LargeForms {
      * its PTEs in a second group of page table blocks.
      */
     static Bounds manyPtes(RandomNumbers random) {
-        return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, 8, 8, 1, 16, 16, BulkDraws.profile(random))
+        return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, /* pages= */ 8, /* slots= */ 8, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
                 .withOffsets(4);
     }
 
@@ -74,7 +74,7 @@ final class LargeForms {
                         new Shmem.Mmap(parent, Va.of(0), 2, Offset.of(1), Prot.RW, /* mte= */ true),
                         new Shmem.Mmap(parent, top, 1, Offset.of(3), Prot.RW, /* mte= */ false),
                         new Mmap(parent, inner, 3, Prot.RW, /* mte= */ true),
-                        new Bulk.Populate(parent, inner, 3, Pfn.of(0), 1),
+                        new Bulk.Populate(parent, inner, 3, Pfn.of(0), /* data= */ 1),
                         new Bulk.SwapOut(parent, inner, 2, SlotId.of(0)),
                         new Bulk.Fork(parent, neighbour),
                         new Bulk.Fork(neighbour, last),
@@ -90,7 +90,7 @@ final class LargeForms {
 
     /** Room for two folios of 128 pages. */
     static Bounds wideCounts(RandomNumbers random) {
-        return new Bounds(3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, 1, 1, 16, 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
+        return new Bounds(/* mms= */ 3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, /* slots= */ 1, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
     }
 
     /**
