@@ -4,7 +4,10 @@ import dev.pagetwin.spec.KernelCheck;
 import dev.pagetwin.spec.invariant.Invariant.Attribute;
 import java.util.List;
 
-/** The kernel's counters match what they count. */
+/**
+ * The kernel's counters match what they count. {@code accounting} has the counters that the implementation keeps, and
+ * the state {@code m} gives the true numbers, by counting PTEs and references.
+ */
 final class CountInvariants {
     static final List<Invariant> ALL = List.of(
             // The count in swap_map must match the swap entries.

@@ -206,7 +206,7 @@ final class FailureInvariants {
     private static boolean isUndisturbed(Machine m, Mm mm, Call.SwappingIn fault) {
         Pfn page = fault.held();
         Pte.Swap entry = mm.swap(fault.va());
-        if (entry == null || !fault.bypass() && !Objects.equals(fault.slot(), m.slotOf(page))) {
+        if (entry == null || (!fault.bypass() && !Objects.equals(fault.slot(), m.slotOf(page)))) {
             return false;
         }
         for (Pfn subpage : m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page)) {

@@ -86,6 +86,7 @@ public record Invariant(
         return new Builder(name, "", "", "", Set.of());
     }
 
+    /** A declaration in progress. Each method sets the component of {@link Invariant} that it is named after. */
     record Builder(String name, String sentence, String harm, String risk, Set<Attribute> attributes) {
         Builder says(String text) {
             return new Builder(name, text, harm, risk, attributes);

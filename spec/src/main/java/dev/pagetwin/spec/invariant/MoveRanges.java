@@ -3,7 +3,11 @@ package dev.pagetwin.spec.invariant;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Va;
 
-/** The ranges of a moving mremap, as mremap(2) describes them. The operations work them out on their own. */
+/**
+ * The ranges of a moving mremap, as mremap(2) describes them, for the invariants. The operations compute these ranges
+ * with other code, so that the two cannot share a mistake. {@code len} is the old length in pages, and {@code size} the
+ * new one.
+ */
 public final class MoveRanges {
     private MoveRanges() {}
 
@@ -14,7 +18,7 @@ public final class MoveRanges {
 
     /** Whether the page is cut off the old range, or is replaced by the new one. */
     public static boolean isUnmapped(Call.Moving move, Va va) {
-        return va.isIn(move.from(), move.len()) && !isMoved(move, va) || va.isIn(move.to(), move.size());
+        return (va.isIn(move.from(), move.len()) && !isMoved(move, va)) || va.isIn(move.to(), move.size());
     }
 
     /** The distance from the old address to the new one, in pages. */

@@ -7,7 +7,10 @@ import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Pfn;
 import java.util.List;
 
-/** Pages are allocated while they are mapped or migrate, and blank once they are free. */
+/**
+ * Invariants of page frames: a page is allocated while it is mapped or migrates, and blank once it is free.
+ * {@link PteWalker} visits the PTEs of one kind, and {@code checks.expect(holds, location)} records one check.
+ */
 final class PageInvariants {
     static final List<Invariant> ALL = List.of(
             // A freed page must not pass state to its next owner.

@@ -146,7 +146,7 @@ final class StructureInvariants {
         if (!dataIsOnDevice && (slot.data() != 0 || m.claimed(id))) {
             return false;
         }
-        return slot.state() != SlotState.IN_SLOT_CACHE || m.bounds().profile().slotCache() && !m.swapoffRunning();
+        return slot.state() != SlotState.IN_SLOT_CACHE || (m.bounds().profile().slotCache() && !m.swapoffRunning());
     }
 
     /** Checks the PMD mappings (leaves), and that exactly the private pages have expected content (a ghost). */
@@ -186,7 +186,8 @@ final class StructureInvariants {
      * swap entry refers to their slots.
      */
     private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
-        return m.users(slot) > 0 || m.bounds().profile().save() == Profile.SaveAt.WRITEBACK && m.mappings(page) > 0;
+        boolean savesAtWriteback = m.bounds().profile().save() == Profile.SaveAt.WRITEBACK;
+        return m.users(slot) > 0 || (savesAtWriteback && m.mappings(page) > 0);
     }
 
     private static void checkTagState(Machine m, Checks checks) {
@@ -200,8 +201,9 @@ final class StructureInvariants {
                 checks.expect(saved == null ? page.tags().isZero() : page.tags().equals(saved), id);
             }
             if (page.reserved()) {
-                checks.expect(
-                        m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS && m.taggable(id), id);
+                // With Claim.ALWAYS, tag storage is set aside at boot, and no page reserves any.
+                boolean isReservable = m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
+                checks.expect(isReservable && m.taggable(id), id);
             }
         });
     }

@@ -69,6 +69,7 @@ final class VmaInvariants {
         return call instanceof Call.Moving moving && moving.next() == null && MoveRanges.isUnmapped(moving, va);
     }
 
+    /** Whether the PTE maps shmem exactly in a shared VMA, and a present one has the VMA's type and permissions. */
     private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
         boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
         if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
@@ -103,20 +104,23 @@ final class VmaInvariants {
                         new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
                 checkMove(id, old, now, step.failed() ? rollback : move, checks);
             } else if (ownRequest != null || old == null || old.vmas() != now.vmas()) {
-                for (Va va : now.vmas().universe()) {
-                    Vma expected =
-                            old == null || now.exiting() ? null : old.vmas().get(va);
-                    if (ownRequest != null && va.isIn(ownRequest.first(), ownRequest.len())) {
-                        expected = ownRequest
-                                .change()
-                                .apply(expected, va.index() - ownRequest.first().index());
-                        checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
-                    } else if (!Objects.equals(expected, now.vmas().get(va))) {
-                        checks.expect(false, id, va);
-                    }
-                }
+                checkEachPage(id, old, now, ownRequest, checks);
             }
         });
+    }
+
+    private static void checkEachPage(MmId id, @Nullable Mm old, Mm now, @Nullable Request request, Checks checks) {
+        for (Va va : now.vmas().universe()) {
+            Vma oldVma = old == null || now.exiting() ? null : old.vmas().get(va);
+            Vma newVma = now.vmas().get(va);
+            if (request != null && va.isIn(request.first(), request.len())) {
+                int pagesIntoRange = va.index() - request.first().index();
+                checks.expect(Objects.equals(request.change().apply(oldVma, pagesIntoRange), newVma), id, va);
+            } else if (!Objects.equals(oldVma, newVma)) {
+                // Pages outside the request are not counted as checks unless they fail.
+                checks.expect(false, id, va);
+            }
+        }
     }
 
     /**
@@ -216,8 +220,8 @@ final class VmaInvariants {
     }
 
     private static Vma withAdvice(Vma vma, ForkAdvice advice) {
-        boolean dontCopy = advice == ForkAdvice.DONTFORK || vma.dontCopy() && advice != ForkAdvice.DOFORK;
-        boolean wipe = advice == ForkAdvice.WIPEONFORK || vma.wipeOnFork() && advice != ForkAdvice.KEEPONFORK;
+        boolean dontCopy = advice == ForkAdvice.DONTFORK || (vma.dontCopy() && advice != ForkAdvice.DOFORK);
+        boolean wipe = advice == ForkAdvice.WIPEONFORK || (vma.wipeOnFork() && advice != ForkAdvice.KEEPONFORK);
         return new Vma(vma.prot(), vma.mte(), vma.offset(), vma.locked(), dontCopy, wipe);
     }
 

@@ -128,7 +128,7 @@ public enum ContpteRule {
                 boolean continuesPrevious = previousPte == null || previousPte.frame() - previous == firstFrame;
                 yield pte.frame() % size == index && continuesPrevious;
             }
-            case UNIFORM -> previousPte == null || previousPte.permitsLike(pte);
+            case UNIFORM -> previousPte == null || previousPte.hasSamePermissionsAs(pte);
         };
     }
 }

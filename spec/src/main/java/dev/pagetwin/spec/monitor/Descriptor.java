@@ -47,7 +47,7 @@ public record Descriptor(
      * Whether a TLB may hold both descriptors for one address. Arm lets memory change between tagged and untagged in
      * place.
      */
-    boolean mapsLike(Descriptor other) {
+    boolean hasSameMappingAs(Descriptor other) {
         return frame == other.frame && table == other.table && contiguous == other.contiguous;
     }
 
@@ -71,12 +71,12 @@ public record Descriptor(
                 && !table
                 && !other.table
                 && contiguous != other.contiguous
-                && permitsLike(other)
+                && hasSamePermissionsAs(other)
                 && allowsNoMoreThan(other);
     }
 
     /** Whether both descriptors have the same permissions and memory attributes. */
-    boolean permitsLike(Descriptor other) {
+    boolean hasSamePermissionsAs(Descriptor other) {
         return tagged == other.tagged
                 && user == other.user
                 && executable == other.executable
@@ -85,7 +85,7 @@ public record Descriptor(
     }
 
     /** Whether Linux takes the entry for dirty ({@code pte_dirty}): by the hardware's state or by its own bit. */
-    boolean written() {
+    boolean isPteDirty() {
         return dirty || softwareDirty;
     }
 
@@ -94,7 +94,7 @@ public record Descriptor(
     }
 
     /** This descriptor without the access flag and {@code PTE_DIRTY}, whose changes need no flush. */
-    Descriptor old() {
+    Descriptor withoutAgeAndSoftwareDirty() {
         return new Descriptor(
                 frame,
                 table,

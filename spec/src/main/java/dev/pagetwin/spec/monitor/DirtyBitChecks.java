@@ -27,12 +27,12 @@ final class DirtyBitChecks {
         }
         MmuRule rule = MmuRule.NO_LOST_DIRTY_BIT;
         if (store.atomic() || isSafeWithoutAtomics(was, now)) {
-            checks.expect(rule, null);
+            checks.countReached(rule);
         } else if (now != null) {
             checks.expect(rule, new Breach(rule, store, null, null, null));
         } else {
             // A teardown may clear PTEs with plain stores, so the verdict has to wait.
-            checks.expect(rule, null);
+            checks.countReached(rule);
             suspects.add(new Breach(rule, store, null, null, null));
         }
     }
@@ -42,7 +42,7 @@ final class DirtyBitChecks {
         if (now == null) {
             return false;
         }
-        return now.dirty() || (was.old().equals(now) && checks.exempts(Exemption.LAZY_FREE));
+        return now.dirty() || (was.withoutAgeAndSoftwareDirty().equals(now) && checks.exempts(Exemption.LAZY_FREE));
     }
 
     private void checkDirtyForHardware(Stored store) {

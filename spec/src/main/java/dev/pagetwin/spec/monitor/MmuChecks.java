@@ -111,6 +111,11 @@ public final class MmuChecks {
         return exempted[exemption.ordinal()];
     }
 
+    /** Counts a place where the rule applies. A violation there, if any, is added separately. */
+    void countReached(MmuRule rule) {
+        reached[rule.ordinal()]++;
+    }
+
     /** Counts a check of the rule, and records its violation unless that is null. */
     void expect(MmuRule rule, @Nullable Breach breach) {
         reached[rule.ordinal()]++;

@@ -36,7 +36,7 @@ public sealed interface MmuEvent {
             Entry entry, @Nullable Descriptor was, @Nullable Descriptor now, boolean atomic, int cpus, long thread)
             implements MmuEvent {
         /** Whether other CPUs may hold the old translation. */
-        boolean beyond(int cpu) {
+        boolean mayBeCachedBeyond(int cpu) {
             return cpus != 1 << cpu;
         }
     }
@@ -58,7 +58,7 @@ public sealed interface MmuEvent {
         public static final int ANY = -1;
 
         /** Whether this is a flush by address and ASID that covers the entry. */
-        boolean names(Entry entry) {
+        boolean flushesByAddress(Entry entry) {
             return asid == entry.asid() && end != Long.MAX_VALUE && covers(entry);
         }
 

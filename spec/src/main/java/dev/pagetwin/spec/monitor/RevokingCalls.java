@@ -47,7 +47,7 @@ final class RevokingCalls {
             stale.contentsKept = change.set();
             // A correct call flushes before it removes the entry, so the rule counts as reached here.
             if (running == null && byThread.values().stream().anyMatch(other -> stale.isRevokedBy(other.call))) {
-                checks.expect(MmuRule.OWED_FLUSH_IS_AWAITED, null);
+                checks.countReached(MmuRule.OWED_FLUSH_IS_AWAITED);
             }
         } else if (running != null && !change.set() && stale.contentsKept && stale.allowsRevokedAccess(running.call)) {
             // The call removes the entry of another thread, and so relies on that thread's flush.

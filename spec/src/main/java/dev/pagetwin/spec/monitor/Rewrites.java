@@ -88,15 +88,17 @@ final class Rewrites {
 
         /** Prepares a violation if the rewrite loses the dirty state, and withdraws one if the new entry is dirty. */
         private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
-            boolean inPlace = old.entry().equals(store.entry()) && was.mapsLike(now) && was.permitsLike(now);
-            // MADV_FREE may clear the two bits in either order.
+            boolean inPlace =
+                    old.entry().equals(store.entry()) && was.hasSameMappingAs(now) && was.hasSamePermissionsAs(now);
+            // MADV_FREE clears the young and the dirty bit, in either order. So the PTE is either old by now, or the
+            // thread is in a call that revokes write access.
             boolean isMadvFree = inPlace && (!now.young() || revokingWrites.contains(store.thread()));
-            if (was.written()) {
-                checks.expect(MmuRule.DIRTY_STATE_IS_KEPT, null);
+            if (was.isPteDirty()) {
+                checks.countReached(MmuRule.DIRTY_STATE_IS_KEPT);
             }
-            if (now.written()) {
+            if (now.isPteDirty()) {
                 pendingBreaches.remove(now.frame());
-            } else if (was.written() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
+            } else if (was.isPteDirty() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
                 pendingBreaches.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
             }
         }

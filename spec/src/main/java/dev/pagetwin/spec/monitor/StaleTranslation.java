@@ -87,15 +87,15 @@ final class StaleTranslation {
         if (held.table() && tlbi.lastLevel()) {
             return Shortfall.LAST_LEVEL_ONLY;
         }
-        if (tlbi.local() && store.beyond(tlbi.cpu())) {
+        if (tlbi.local() && store.mayBeCachedBeyond(tlbi.cpu())) {
             return Shortfall.LOCAL_ONLY;
         }
         return (cpusPastFirstDsb & bitOf(tlbi.cpu())) != 0 ? Shortfall.NO_DSB_AFTER : Shortfall.NO_DSB_BEFORE;
     }
 
     /** Applies a barrier, and returns whether that completes the flush. */
-    boolean await(Barrier dsb) {
-        if (dsb.local() && store.beyond(dsb.cpu())) {
+    boolean applyBarrier(Barrier dsb) {
+        if (dsb.local() && store.mayBeCachedBeyond(dsb.cpu())) {
             return false;
         }
         cpusPastFirstDsb |= bitOf(dsb.cpu());
@@ -116,7 +116,7 @@ final class StaleTranslation {
             return false;
         }
         if (staleEntry.page() == entry.page() && staleEntry.pages() == entry.pages()) {
-            return !held.mapsLike(installed);
+            return !held.hasSameMappingAs(installed);
         }
         long oldReach = staleEntry.reach(held);
         long newReach = entry.reach(installed);
@@ -131,8 +131,8 @@ final class StaleTranslation {
         return held.contiguous()
                 && store.now() == null
                 && store.thread() == thread
-                && held.mapsLike(installed)
-                && !held.permitsLike(installed);
+                && held.hasSameMappingAs(installed)
+                && !held.hasSamePermissionsAs(installed);
     }
 
     /**
@@ -157,7 +157,7 @@ final class StaleTranslation {
      * Whether {@link Exemption#DEFERRED_FLUSH} applies: another thread fills the cleared PTE before the flush, and no
      * write through this translation can be lost.
      */
-    boolean mayOutlast(Stored fill, Descriptor installed) {
+    boolean allowsDeferredFlush(Stored fill, Descriptor installed) {
         boolean losesWrites = contentsKept && held.dirty() && !differsOnlyInSize(fill.entry(), installed);
         return store.thread() != fill.thread() && store.now() == null && !losesWrites;
     }
@@ -172,7 +172,9 @@ final class StaleTranslation {
     boolean stillReaches(long first, long count) {
         Descriptor now = (setAgain == null ? store : setAgain).now();
         long frames = held.table() ? 1 : store.entry().pages();
-        return held.frame() < first + count && first < held.frame() + frames && (now == null || !now.mapsLike(held));
+        return held.frame() < first + count
+                && first < held.frame() + frames
+                && (now == null || !now.hasSameMappingAs(held));
     }
 
     /**
@@ -180,10 +182,10 @@ final class StaleTranslation {
      * contiguous block was set again and the stale entry permits no more than the new one, since that costs at most a
      * fault.
      */
-    Breach overdue(MmuEvent due) {
+    Breach overdueBreach(MmuEvent due) {
         Stored refill = setAgain;
         Descriptor now = refill == null ? null : refill.now();
-        if (refill != null && now != null && held.mapsLike(now) && held.allowsNoMoreThan(now)) {
+        if (refill != null && now != null && held.hasSameMappingAs(now) && held.allowsNoMoreThan(now)) {
             return breach(MmuRule.BLOCK_FLUSHED_BEFORE_SET, refill);
         }
         return breach(MmuRule.NO_STALE_TRANSLATION, due);

@@ -23,8 +23,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) retires that translation.
  *   <li>Until then, it is a violation to install a conflicting entry, to reuse the frame, or to return to user space.
  * </ol>
- *
- * <p>{@link MmuChecks#expect} with null counts a rule as reached, and reports nothing.
  */
 final class Tlb {
 
@@ -58,9 +56,10 @@ final class Tlb {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
-            suspects.confirm(tlbi.asid(), breach -> tlbi.names(breach.store().entry()));
+            suspects.confirm(
+                    tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
         } else if (event instanceof Barrier dsb) {
-            retire(dsb, stale -> stale.await(dsb));
+            retire(dsb, stale -> stale.applyBarrier(dsb));
         } else if (event instanceof Filled fill) {
             checkReuse(fill, fill.frame(), 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
@@ -91,7 +90,7 @@ final class Tlb {
             threadsOwingFlush.add(store.thread());
         }
         if (now != null) {
-            List<StaleTranslation> near = near(store.entry());
+            List<StaleTranslation> near = staleNear(store.entry());
             for (StaleTranslation stale : near) {
                 if (!stale.restored
                         && stale.store != store
@@ -100,19 +99,19 @@ final class Tlb {
                 }
             }
             if (was == null && now.contiguous()) {
-                checks.expect(MmuRule.BLOCK_FLUSHED_BEFORE_SET, null);
+                checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
             }
             checks.expect(MmuRule.BREAK_BEFORE_MAKE, findConflict(near, store, now));
         }
     }
 
-    private List<StaleTranslation> near(MmuEvent.Entry entry) {
+    private List<StaleTranslation> staleNear(MmuEvent.Entry entry) {
         StaleTranslations space = staleByAsid.get(entry.asid());
         return space == null ? List.of() : space.near(entry);
     }
 
     private void changePlaceholder(MmuEvent.Placeholder change) {
-        for (StaleTranslation stale : near(change.entry())) {
+        for (StaleTranslation stale : staleNear(change.entry())) {
             if (stale.store.now() == null && stale.store.entry().equals(change.entry())) {
                 revokingCalls.changePlaceholder(change, stale);
             }
@@ -122,6 +121,7 @@ final class Tlb {
     /** Updates a stale translation whose page table entry gets a valid descriptor again. */
     private void noteNewEntry(StaleTranslation stale, Stored store, Descriptor now) {
         boolean setAgain = stale.isSetAgainBy(store.thread(), now);
+        // A contiguous block that is set again before its flush stays stale, and the flush must still come.
         if ((setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || stale.setAgain != null) {
             stale.setAgain = store;
             return;
@@ -140,10 +140,10 @@ final class Tlb {
         if (bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && held.isRefoldedAs(now)) {
             return true;
         }
-        if (!held.mapsLike(now)) {
+        if (!held.hasSameMappingAs(now)) {
             return false;
         }
-        boolean differsOnlyInFlags = held.old().equals(now.old());
+        boolean differsOnlyInFlags = held.withoutAgeAndSoftwareDirty().equals(now.withoutAgeAndSoftwareDirty());
         return differsOnlyInFlags || (held.allowsNoMoreThan(now) && checks.exempts(Exemption.SPURIOUS_FAULT));
     }
 
@@ -155,7 +155,8 @@ final class Tlb {
             }
             boolean cpuAllowsIt =
                     bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && stale.differsOnlyInSize(store.entry(), installed);
-            if (!cpuAllowsIt && !(stale.mayOutlast(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
+            if (!cpuAllowsIt
+                    && !(stale.allowsDeferredFlush(store, installed) && checks.exempts(Exemption.DEFERRED_FLUSH))) {
                 return stale.breach(MmuRule.BREAK_BEFORE_MAKE, store);
             }
         }
@@ -164,7 +165,7 @@ final class Tlb {
 
     /** Checks that no stale translation reaches frames that are freed or get new content. */
     private void checkReuse(MmuEvent event, long frame, long frames) {
-        checks.expect(MmuRule.NO_REUSE_BEFORE_FLUSH, null);
+        checks.countReached(MmuRule.NO_REUSE_BEFORE_FLUSH);
         for (StaleTranslations space : staleByAsid.values()) {
             for (StaleTranslation stale : space.reaching(frame, frames)) {
                 if (!stale.restored && stale.stillReaches(frame, frames)) {
@@ -184,23 +185,32 @@ final class Tlb {
         suspects.confirm(returned.asid(), unused -> true);
         userThreads.add(returned.thread());
         if (threadsOwingFlush.remove(returned.thread())) {
-            checks.expect(MmuRule.NO_STALE_TRANSLATION, null);
+            checks.countReached(MmuRule.NO_STALE_TRANSLATION);
         }
         retire(returned, stale -> {
-            // A kernel thread never returns. Its flush is overdue if it has slept, and the process runs again.
-            MmuEvent due = null;
-            if (stale.store.thread() == returned.thread()) {
-                due = returned;
-            } else if (stale.store.entry().asid() == returned.asid() && !userThreads.contains(stale.store.thread())) {
-                due = stale.idle;
+            MmuEvent deadline = missedDeadline(stale, returned);
+            if (deadline != null) {
+                checks.add(stale.overdueBreach(deadline));
             }
-            return due != null && checks.add(stale.overdue(due));
+            return deadline != null;
         });
     }
 
-    private void retire(MmuEvent event, Predicate<StaleTranslation> ends) {
+    /**
+     * Returns the event by which the translation had to be flushed, or null if there is still time. A user thread must
+     * flush before it returns. A kernel thread never returns, so it is late if it has slept and the process runs again.
+     */
+    private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
+        if (stale.store.thread() == returned.thread()) {
+            return returned;
+        }
+        boolean isOfKernelThread = !userThreads.contains(stale.store.thread());
+        return stale.store.entry().asid() == returned.asid() && isOfKernelThread ? stale.idle : null;
+    }
+
+    private void retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
         if (!staleByAsid.isEmpty()) {
-            staleByAsid.values().removeIf(space -> space.retire(event, ends));
+            staleByAsid.values().removeIf(space -> space.retire(event, isRetired));
         }
     }
 

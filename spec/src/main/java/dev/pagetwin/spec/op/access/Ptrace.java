@@ -21,8 +21,9 @@ import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * ptrace access to another process's tags ({@code access_remote_tags}). It checks the VMA, not the PTE's permissions,
- * so it can read through {@code PROT_NONE}. Absent pages are faulted in by separate steps.
+ * The steps by which ptrace reads and writes another process's tags ({@code access_remote_tags}). It checks the VMA,
+ * not the PTE's permissions, so it can read through {@code PROT_NONE}. Absent pages are faulted in by separate steps. A
+ * write also updates the page's {@code ghost}, the content that the process must read from then on.
  */
 public final class Ptrace {
     private Ptrace() {}

@@ -26,7 +26,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A write fault on a read-only PTE of a writable VMA ({@code do_wp_page}): reuse the page, or copy it and map the copy.
+ * The steps of a write fault on a read-only PTE of a writable VMA ({@code do_wp_page}): reuse the page, or copy it and
+ * then map the copy. In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step}
+ * returns the result and the next state.
  */
 public final class Cow {
     private Cow() {}

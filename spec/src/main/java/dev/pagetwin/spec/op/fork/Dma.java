@@ -40,17 +40,18 @@ public record Dma(MmId mm, Va va, int data) implements Op {
         Pfn page = m.mm(mm).pins().at(va).page();
         Machine out = m.withPage(page, m.page(page).withData(data))
                 .withFolio(page, m.folio(page).withDirty(true));
+        // Every mapping of the page must now read the new data, so update its expected content (the ghost).
         Offset offset = m.file().offsetOf(page);
         if (offset != null) {
             return Outcome.ok(out.withFile(
                     out.file().withGhost(offset, out.file().ghost().at(offset).withData(data))));
         }
         for (MmId id : m.mms().keys()) {
-            for (Va at : m.mm(id).ptes().keys()) {
-                var entry = m.mm(id).present(at);
-                boolean sees = entry != null && entry.page().equals(page);
-                if (sees) {
-                    out = out.withGhost(id, at, stored -> stored.withData(data));
+            for (Va address : m.mm(id).ptes().keys()) {
+                var entry = m.mm(id).present(address);
+                boolean mapsPage = entry != null && entry.page().equals(page);
+                if (mapsPage) {
+                    out = out.withGhost(id, address, stored -> stored.withData(data));
                 }
             }
         }

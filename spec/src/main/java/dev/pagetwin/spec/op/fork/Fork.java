@@ -39,6 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child}")
 public record Fork(MmId mm, MmId child) implements Op {
+    // This record is the step that begins the call. A Call.Forking then records the next PTE for CopyPte to copy.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginCall(m, mm);
@@ -56,6 +57,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             Vma vma = parent.vmas().get(va);
             return vma == null ? null : vma.inChild();
         }));
+        // The ghost is the content that a process must read. The child's is zero until its PTE is copied.
         for (Va va : parent.ghost().keys()) {
             if (childMm.vmas().has(va)) {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));

@@ -31,6 +31,7 @@ public record Pin(MmId mm, Va va, boolean write) implements Op {
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = canPin(m, mm, va, write);
+        // A long-term pin on a frame of tag storage would keep its block from ever holding tags.
         return rejection == null && m.blockAround(m.mm(mm).presentAt(va).page()) != null ? TAG_STORAGE : rejection;
     }
 

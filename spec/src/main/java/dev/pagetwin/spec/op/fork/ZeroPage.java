@@ -22,8 +22,9 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The shared zero page, which a read fault may map. Its data and tags are always zero, so the model has no validity
- * flag for its tags and never clears, saves or copies them.
+ * The steps for the shared zero page, which a read fault may map. Its data and tags are always zero, so the model has
+ * no frame for it, and never clears, saves or copies its tags. In each step, {@code guard} returns null if it can be
+ * taken in state {@code m}, and {@code step} returns the result and the next state.
  */
 public final class ZeroPage {
     private ZeroPage() {}

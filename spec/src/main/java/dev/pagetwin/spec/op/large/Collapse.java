@@ -37,6 +37,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "collapse_huge_page", text = "khugepaged collapses {va} of {mm} into {page}")
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
+    // This record is the step that begins the collapse, which a Call.Collapsing then records. Copy and Install
+    // complete it, and Abort can end it at any point.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Large.alignedPrivateRange(m, mm, va, order);
@@ -97,8 +99,8 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
 
     /** Whether the page has references besides mappings and the swap cache ({@code is_refcount_suitable}). */
     private static boolean hasExtraReference(Machine m, Pfn page) {
-        int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
-        return m.references(page) > Folios.mappings(m, page) + cache;
+        int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
+        return m.references(page) > Folios.mappings(m, page) + cacheReferences;
     }
 
     private static Machine setLocks(Machine m, List<Pfn> pages, FolioLock lock) {

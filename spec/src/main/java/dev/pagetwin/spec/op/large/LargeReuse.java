@@ -41,11 +41,13 @@ public record LargeReuse(MmId mm, Va va) implements Op {
      */
     private boolean hasSingleOwner(Machine m, Pfn page) {
         Pfn head = m.head(page);
-        int own = m.mm(mm)
+        int ownPtes = m.mm(mm)
                 .ptes()
                 .count(pte -> pte instanceof Pte.Present p && m.head(p.page()).equals(head));
-        int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
-        return own > 1 && m.references(page) == own + cache && (cache == 0 || Release.canFreeSwap(m, page));
+        int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
+        return ownPtes > 1
+                && m.references(page) == ownPtes + cacheReferences
+                && (cacheReferences == 0 || Release.canFreeSwap(m, page));
     }
 
     @Override

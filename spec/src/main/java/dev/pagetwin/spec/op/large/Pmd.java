@@ -176,8 +176,8 @@ public final class Pmd {
 
         /** Whether the only references are the PMD mapping and a swap cache that can be freed. */
         private static boolean hasSingleOwner(Machine m, Pfn page) {
-            int cache = m.folio(page).cached() ? m.folio(page).pages() : 0;
-            return m.references(page) == 1 + cache && (cache == 0 || Release.canFreeSwap(m, page));
+            int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
+            return m.references(page) == 1 + cacheReferences && (cacheReferences == 0 || Release.canFreeSwap(m, page));
         }
 
         @Override

@@ -31,8 +31,11 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Shared memory ({@code mm/shmem.c}): one file whose pages are in the page cache, in swap, or holes. Clearing a PTE
- * loses no content. See {@link Pageout} for swap-out.
+ * The steps of shared memory ({@code mm/shmem.c}). The model has one file, {@code m.file()}, whose pages are in the
+ * page cache, in swap, or holes. Clearing a PTE loses no content. See {@link Pageout} for swap-out.
+ *
+ * <p>In each step, {@code guard} returns null if it can be taken in state {@code m}, and {@code step} returns the
+ * result and the next state. {@code Guards.guaranteed} marks a value that the guard has shown to exist.
  */
 public final class Shmem {
     private Shmem() {}

@@ -25,8 +25,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * {@code MADV_FREE}: until the next store, a private page reads as either its old content or zeroes, data and tags
- * together. Reclaim decides per page.
+ * The steps of {@code MADV_FREE}. Until the next store, a private page may read as either its old content or zeroes,
+ * data and tags together; reclaim decides for each page. A folio that reclaim may discard is called <em>lazyfree</em>.
+ * The page's {@code ghost}, the content that the process must read, records that zeroes are allowed too.
  */
 public final class LazyFree {
     private LazyFree() {}

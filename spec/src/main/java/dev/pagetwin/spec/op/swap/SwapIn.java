@@ -27,7 +27,11 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, map it. */
+/**
+ * The steps of a fault on a swap entry ({@code do_swap_page}): look the page up, read it if need be, and map it.
+ * Between these steps a {@link SwappingIn} records the fault, and other tasks may run. In each step, {@code guard}
+ * returns null if it can be taken in state {@code m}, and {@code step} returns the result and the next state.
+ */
 public final class SwapIn {
     private SwapIn() {}
 

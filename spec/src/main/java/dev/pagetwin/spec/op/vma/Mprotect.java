@@ -35,6 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "mprotect_fixup", by = PROGRAM, text = "{mm}: mprotect on {va}")
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
+    // This record is the step that begins the call. A Call.Protecting then records the next PTE to change. For each
+    // PTE, ClearTags runs if the page needs its tags initialised, and then ChangePte installs the new PTE.
     @Override
     public @Nullable Rejection guard(Machine m) {
         return Guards.canBeginRangeCall(m, mm, va, len);

@@ -39,6 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
+    // This record is the step that begins the call. A move then keeps its progress in a Call.Moving.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
