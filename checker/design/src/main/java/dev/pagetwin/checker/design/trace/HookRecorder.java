@@ -111,8 +111,7 @@ public final class HookRecorder implements CallTracer {
     @Override
     public void hardwareMarks(MmId mm, Va va, boolean dirty) {
         if (level != Level.NOTHING) {
-            String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
-            (inHook ? services : hooks).add(TracedCall.ofOtherCpu(event, Set.of(va.symbol())));
+            (inHook ? services : hooks).add(TracedCall.ofHardwareUpdate(mm, va, dirty));
         }
     }
 

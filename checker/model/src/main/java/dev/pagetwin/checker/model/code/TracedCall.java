@@ -1,5 +1,7 @@
 package dev.pagetwin.checker.model.code;
 
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.MmId;
 import java.util.Set;
 
 import java.util.List;
@@ -62,6 +64,12 @@ public record TracedCall(
                 0,
                 List.of(),
                 0);
+    }
+
+    /** Hardware makes a PTE young, and perhaps dirty, for an access of another CPU. */
+    public static TracedCall ofHardwareUpdate(MmId mm, Va va, boolean dirty) {
+        String event = "hardware makes " + mm + " " + va + (dirty ? " young and dirty" : " young");
+        return ofOtherCpu(event, Set.of(va.symbol()));
     }
 
     /** Whether the design lacks this optional hook. */

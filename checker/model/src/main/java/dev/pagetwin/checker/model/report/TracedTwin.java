@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
+import java.util.ArrayList;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -22,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs specification and implementation in lockstep, as a {@link Twin} does, and records the hook calls of a user's
- * design in each step. For any other design, it records no calls.
+ * design in each step. For any other design, it records only what hardware does to PTEs during the step.
  */
 final class TracedTwin {
     /** Null if the design's calls cannot be traced. */
@@ -31,6 +36,9 @@ final class TracedTwin {
     private final Twin twin;
     private final Geometry geometry;
     private final LiveRun run;
+
+    /** Without a tracer, the hardware's updates of PTEs in the running step. */
+    private final List<TracedCall> hardwareUpdates = new ArrayList<>();
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
         tracer = design.probe().newTracer(bounds);
@@ -41,6 +49,14 @@ final class TracedTwin {
         if (tracer != null) {
             twin.implementation().setStepListener(tracer);
             tracer.countEventsBy(twin.implementation()::loggedEvents);
+        } else {
+            List<TracedCall> updates = hardwareUpdates;
+            twin.implementation().setStepListener(new StepListener() {
+                @Override
+                public void hardwareMarks(MmId mm, Va va, boolean dirty) {
+                    updates.add(TracedCall.ofHardwareUpdate(mm, va, dirty));
+                }
+            });
         }
     }
 
@@ -91,8 +107,11 @@ final class TracedTwin {
     /** Runs a step, and returns the design's calls in it. */
     private TracedStep trace(CallTracer.Level level, Runnable step) {
         if (tracer == null) {
+            hardwareUpdates.clear();
             step.run();
-            return TracedStep.EMPTY;
+            return level == CallTracer.Level.NOTHING
+                    ? TracedStep.EMPTY
+                    : new TracedStep(List.copyOf(hardwareUpdates), List.of());
         }
         tracer.start(level);
         step.run();
