@@ -54,7 +54,7 @@ final class FrameWords {
 
     final long[] words;
 
-    /** By PFN, the refcounts that do not fit in their field: negative, or at least {@link #OVERFLOWED}. */
+    /** The refcounts, by PFN, that do not fit in their field: negative, or at least {@link #OVERFLOWED}. */
     private final IntIntHashMap overflowedRefcounts = new IntIntHashMap();
 
     private final IntIntHashMap overflowedMapcounts = new IntIntHashMap();
