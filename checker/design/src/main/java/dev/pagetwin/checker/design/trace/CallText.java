@@ -3,7 +3,7 @@ package dev.pagetwin.checker.design.trace;
 import dev.pagetwin.checker.model.code.TracedCall;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import dev.pagetwin.checker.model.twin.Symbols;
+import dev.pagetwin.checker.model.twin.ObjectSymbols;
 import dev.pagetwin.checker.design.inspect.ObjectText;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
@@ -61,15 +61,15 @@ final class CallText {
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
             String value = value(name, parameters[i].getAnnotatedType(), call.arguments()[i]);
-            symbols.addAll(Symbols.in(value));
+            symbols.addAll(ObjectSymbols.in(value));
             if (i == 0) {
-                firstArgument = Symbols.in(value);
+                firstArgument = ObjectSymbols.in(value);
                 process = name.equals("mm") ? value : "";
             }
         }
         boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
         if (returnsValue) {
-            symbols.addAll(Symbols.in(value("", method.getAnnotatedReturnType(), completion.result())));
+            symbols.addAll(ObjectSymbols.in(value("", method.getAnnotatedReturnType(), completion.result())));
         }
         return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
     }

@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.design.trace;
 
-import dev.pagetwin.checker.model.twin.Symbols;
+import dev.pagetwin.checker.model.twin.ObjectSymbols;
 import dev.pagetwin.checker.model.code.FieldChange;
 import java.util.function.Function;
 import dev.pagetwin.impl.Kernel;
@@ -119,7 +119,7 @@ public final class HookRecorder implements CallTracer {
     public void lockIsBusy(Supplier<String> lock) {
         if (level != Level.NOTHING) {
             String name = lock.get();
-            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + name, Symbols.in(name)));
+            (inHook ? services : hooks).add(TracedCall.ofOtherCpu("holds " + name, ObjectSymbols.in(name)));
         }
     }
 

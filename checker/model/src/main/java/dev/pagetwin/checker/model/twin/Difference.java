@@ -41,10 +41,10 @@ public record Difference(StatePath place, String spec, String impl) {
         return place.equals(StatePath.RESULT);
     }
 
-    /** The {@link Symbols} of the pages, addresses and slots in the place and in the implementation's value. */
+    /** The {@link ObjectSymbols} of the pages, addresses and slots in the place and in the implementation's value. */
     public Set<String> symbols() {
         Set<String> symbols = new LinkedHashSet<>(place.symbols());
-        symbols.addAll(Symbols.in(impl));
+        symbols.addAll(ObjectSymbols.in(impl));
         return symbols;
     }
 

@@ -116,10 +116,10 @@ public record StatePath(List<Part> parts) {
         return first().label().equals(LEAKED_TAGS) || first().label().startsWith(MEMORY_IN_USE);
     }
 
-    /** The {@link Symbols} of the pages, addresses and slots along the path, outermost first. */
+    /** The {@link ObjectSymbols} of the pages, addresses and slots along the path, outermost first. */
     public Set<String> symbols() {
         // The label of a stalled call names pages too, so the keys alone are not enough.
-        return Symbols.in(toString());
+        return ObjectSymbols.in(toString());
     }
 
     /** Whether a process, page, address or slot with this symbol lies on the path. */

@@ -8,10 +8,10 @@ import java.util.regex.Pattern;
  * Finds the symbols of virtual pages ({@code v0}), page frames ({@code p0}), swap slots ({@code s0}) and file offsets
  * ({@code o0}) where only text is at hand: in the values of a counterexample file, and in the messages of a design.
  */
-public final class Symbols {
+public final class ObjectSymbols {
     private static final Pattern SYMBOL = Pattern.compile("\\b[opsv][0-9]+\\b");
 
-    private Symbols() {}
+    private ObjectSymbols() {}
 
     /** The symbols in a text, in their order. */
     public static Set<String> in(String text) {
