@@ -1,7 +1,6 @@
 package dev.pagetwin.spec.tagstorage;
 
 import java.util.List;
-import java.util.Locale;
 import org.apiguardian.api.API;
 
 /**
@@ -26,28 +25,34 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      *     storage is too small, is not whole blocks or overlaps the data
      */
     public Region {
-        require(memStart >= 0 && tagStart >= 0, "starts at pages %d and %d, expected none below 0", memStart, tagStart);
-        require(memPages > 0 && tagPages > 0, "has %d pages and %d of tags, expected some", memPages, tagPages);
-        require(blockPages > 0, "has blocks of %d pages, expected one or more", blockPages);
-        require(ratio > 0, "has the tags of %d pages in one, expected one or more", ratio);
-        require(tagPages % blockPages == 0, "has %d pages of tags, expected whole blocks of %d", tagPages, blockPages);
-        require(
-                (long) ratio * tagPages >= memPages,
-                "has room for the tags of %d pages, expected %d",
-                (long) ratio * tagPages,
-                memPages);
+        if (memStart < 0 || tagStart < 0) {
+            throw new InvalidRegion("starts at pages " + memStart + " and " + tagStart, "none below 0");
+        }
+        if (memPages <= 0 || tagPages <= 0) {
+            throw new InvalidRegion("has " + memPages + " pages and " + tagPages + " of tags", "some");
+        }
+        if (blockPages <= 0) {
+            throw new InvalidRegion("has blocks of " + blockPages + " pages", "one or more");
+        }
+        if (ratio <= 0) {
+            throw new InvalidRegion("has the tags of " + ratio + " pages in one", "one or more");
+        }
+        if (tagPages % blockPages != 0) {
+            throw new InvalidRegion("has " + tagPages + " pages of tags", "whole blocks of " + blockPages);
+        }
+        long capacity = (long) ratio * tagPages;
+        if (capacity < memPages) {
+            throw new InvalidRegion("has room for the tags of " + capacity + " pages", String.valueOf(memPages));
+        }
         long memEnd = (long) memStart + memPages;
         long tagEnd = (long) tagStart + tagPages;
-        require(
-                memEnd <= Integer.MAX_VALUE && tagEnd <= Integer.MAX_VALUE,
-                "ends at pages %d and %d, expected none above %d",
-                memEnd,
-                tagEnd,
-                Integer.MAX_VALUE);
-        require(
-                memEnd <= tagStart || tagEnd <= memStart,
-                "has tag storage among its data, from page %d on, expected none",
-                Math.max(memStart, tagStart));
+        if (memEnd > Integer.MAX_VALUE || tagEnd > Integer.MAX_VALUE) {
+            throw new InvalidRegion("ends at pages " + memEnd + " and " + tagEnd, "none above " + Integer.MAX_VALUE);
+        }
+        if (memEnd > tagStart && tagEnd > memStart) {
+            throw new InvalidRegion(
+                    "has tag storage among its data, from page " + Math.max(memStart, tagStart) + " on", "none");
+        }
     }
 
     /**
@@ -58,17 +63,20 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     public static void requireApart(List<Region> regions, int pages) {
         for (Region region : regions) {
             int end = Math.max(region.memStart + region.memPages, region.tagStart + region.tagPages);
-            require(end <= pages, "ends at page %d, expected none above %d", end, pages);
+            if (end > pages) {
+                throw new InvalidRegion("ends at page " + end, "none above " + pages);
+            }
             for (Region other : regions) {
                 boolean dataIsApart = region.memStart + region.memPages <= other.memStart
                         || other.memStart + other.memPages <= region.memStart;
                 boolean apart = region == other || (dataIsApart && outside(region, other.tagStart, other.tagPages));
-                require(apart, "overlaps the one from page %d on, expected none that does", other.memStart);
-                require(
-                        region.ratio == other.ratio,
-                        "has the tags of %d pages in one, expected %d as everywhere",
-                        other.ratio,
-                        region.ratio);
+                if (!apart) {
+                    throw new InvalidRegion("overlaps the one from page " + other.memStart + " on", "none that does");
+                }
+                if (region.ratio != other.ratio) {
+                    throw new InvalidRegion(
+                            "has the tags of " + other.ratio + " pages in one", region.ratio + " as everywhere");
+                }
             }
         }
     }
@@ -78,16 +86,6 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
         int end = first + pages;
         return (end <= region.memStart || first >= region.memStart + region.memPages)
                 && (end <= region.tagStart || first >= region.tagStart + region.tagPages);
-    }
-
-    private static void require(boolean holds, String format, Object... values) {
-        if (!holds) {
-            throw invalidRegion(format, values);
-        }
-    }
-
-    private static IllegalArgumentException invalidRegion(String format, Object... values) {
-        return new IllegalArgumentException("region: " + String.format(Locale.ROOT, format, values));
     }
 
     /** Whether all these pages are data pages of this region. */
@@ -102,7 +100,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      */
     public int tagPage(int page) {
         if (!holds(page, 1)) {
-            throw invalidRegion("does not hold page %d", page);
+            throw new IllegalArgumentException("region: does not hold page " + page);
         }
         return tagStart + (page - memStart) / ratio;
     }
@@ -119,7 +117,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      */
     public int block(int tagPage) {
         if (tagPage < tagStart || tagPage >= tagStart + tagPages) {
-            throw invalidRegion("has no tags in page %d", tagPage);
+            throw new IllegalArgumentException("region: has no tags in page " + tagPage);
         }
         return tagPage - (tagPage - tagStart) % blockPages;
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.cex;
 
+import dev.pagetwin.spec.tagstorage.InvalidRegion;
 import dev.pagetwin.checker.model.cex.Counterexample.End;
 import dev.pagetwin.checker.model.cex.Counterexample.Step;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -260,11 +261,8 @@ public final class Parser {
                 throw word.unexpected(RegionText.EXPECTED);
             }
             return regions;
-        } catch (IllegalArgumentException e) {
-            // Region's constructor says "region: has X, expected Y". The two halves become our found and expected.
-            String[] parts =
-                    String.valueOf(e.getMessage()).replaceFirst("^region: ", "").split(", expected ", 2);
-            throw word.unexpected("a region that " + parts[0], parts[parts.length - 1]);
+        } catch (InvalidRegion e) {
+            throw word.unexpected("a region that " + e.found(), e.expected());
         }
     }
 

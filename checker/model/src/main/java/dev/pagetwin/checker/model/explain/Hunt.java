@@ -195,7 +195,7 @@ public final class Hunt {
         Divergence divergence = requireFailure(found.ops().size() == ops.size() ? found.divergence() : null, design);
         FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
         MinimisedRun plain = minimiseWithin(preset, design, compare, ops, identity, ops.size());
-        // The search has ruled out every shorter run with the wanted failure, so a shorter result is another failure.
+        // The search has ruled out every shorter run with the wanted failure, so only one of this length is used.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
 

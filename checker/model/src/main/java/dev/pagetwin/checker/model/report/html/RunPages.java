@@ -153,17 +153,16 @@ public final class RunPages {
                 long count = races.taken(activity, operation);
                 String why = ImpossibleRaces.why(race);
                 if (count > 0) {
-                    row.add(Plots.Cell.hit( race + ": " + Plots.grouped(count) + " times"));
+                    row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
                 } else if (why == null) {
-                    row.add(Plots.Cell.missed( race + ": not reached"));
+                    row.add(Plots.Cell.missed(race + ": not reached"));
                     missed.add(List.of(rows.get(activity), Ops.KINDS.get(operation).name()));
                 } else {
-                    row.add(Plots.Cell.impossible( race + ": impossible: " + why));
+                    row.add(Plots.Cell.impossible(race + ": impossible: " + why));
                 }
             }
             cells.add(row);
         }
-        
         return new Section(
                 "Race coverage",
                 "A row for each activity in progress, a column for each operation in the order of the table above. Filled: "
@@ -267,7 +266,6 @@ public final class RunPages {
                 .toList();
         List<List<Plots.Cell>> cells = new ArrayList<>();
         for (ExplorationResult row : report.rows()) {
-            
             List<Plots.Cell> line = new ArrayList<>();
             for (String op : totals.keySet()) {
                 line.add(operationCell(row.question().preset().name(), op, row.taken().get(op)));
@@ -287,11 +285,11 @@ public final class RunPages {
     private static Plots.Cell operationCell(String preset, String op, @Nullable Long count) {
         String label = op + " in " + preset + ": ";
         if (count == null) {
-            return Plots.Cell.impossible( label + "disabled");
+            return Plots.Cell.impossible(label + "disabled");
         }
         return count == 0
-                ? Plots.Cell.missed( label + "never taken")
-                : Plots.Cell.hit( label + Plots.grouped(count) + " times");
+                ? Plots.Cell.missed(label + "never taken")
+                : Plots.Cell.hit(label + Plots.grouped(count) + " times");
     }
 
     // ---- shared
