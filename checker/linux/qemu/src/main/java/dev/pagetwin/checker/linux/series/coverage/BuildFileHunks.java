@@ -7,20 +7,30 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Finds the lines that count in the hunks of a Makefile, a Kconfig file, or another file that is neither C nor
- * assembly.
+ * Decides which lines count for coverage in a changed file that is neither C nor assembly, and gives each its
+ * {@link Probe}: the instructions that show that it ran.
+ *
+ * <ul>
+ *   <li>A Makefile's line counts as run if any code ran in the objects that it concerns.
+ *   <li>A hunk of Rust or of a device tree counts as not built.
+ *   <li>Other files, such as Kconfig files, have no lines that count.
+ * </ul>
  */
 final class BuildFileHunks {
     private static final Pattern MAKEFILE = Pattern.compile("(.*/)?(Makefile|Kbuild)");
     private static final Pattern HAS_HASH_COMMENTS = Pattern.compile("(.*/)?(Makefile|Kbuild|Kconfig)[^/]*");
     private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
+    /** A word of a Makefile such as {@code rmap.o} or {@code damon/}. */
     private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
     private static final String TAB = " ".repeat(8);
+    /** An indentation that no line has, used while no help text is being read. */
     private static final int NOT_IN_HELP = Integer.MAX_VALUE;
 
     private final Series.FileChange change;
     private final Probes probes;
+    /** The file's lines before the series, with comments and help texts blanked. */
     private final List<String> before;
+    /** The same lines after the series. */
     private final List<String> after;
 
     BuildFileHunks(Series.FileChange change, Probes probes) {
@@ -54,7 +64,7 @@ final class BuildFileHunks {
         }
         List<Site> sites = new ArrayList<>();
         for (int line = hunk.newFirst(); line <= hunk.newLast(); line++) {
-            Probe probe = makefileLine(after.get(line - 1), oldWords(hunk));
+            Probe probe = probeOfMakefileLine(after.get(line - 1), oldWords(hunk));
             if (!probe.equals(Probe.NO_CODE)) {
                 sites.add(new Site(line, probe, /* folded= */ false));
             }
@@ -63,9 +73,12 @@ final class BuildFileHunks {
     }
 
     /**
-     * A line counts by the objects that it adds, else by those that it names. Compiler flags count by the directory.
+     * Returns the probe for an added line of a Makefile. It is the code of the objects that the line adds, or of all
+     * that it names if it adds none. A line that sets flags and names no object concerns its whole directory.
+     *
+     * @param oldWords the words that the hunk deletes
      */
-    private Probe makefileLine(String line, List<String> oldWords) {
+    private Probe probeOfMakefileLine(String line, List<String> oldWords) {
         String directory = change.path().replaceFirst("[^/]*$", "");
         List<String> named = OBJECT_OR_DIRECTORY
                 .matcher(line)
@@ -78,11 +91,12 @@ final class BuildFileHunks {
         List<String> added =
                 named.stream().filter(name -> !oldWords.contains(name)).toList();
         List<String> counted = added.isEmpty() ? named : added;
-        return Probe.any(counted.stream().map(name -> object(directory, name)));
+        return Probe.any(counted.stream().map(name -> probeOfObject(directory, name)));
     }
 
     /** The code behind a name such as {@code rmap.o}, {@code CFLAGS_rmap.o} or {@code damon/}. */
-    private Probe object(String directory, String name) {
+    private Probe probeOfObject(String directory, String name) {
+        // Both rmap.o and CFLAGS_rmap.o become "rmap.", which rmap.c and rmap.S start with.
         String stem = directory + name.replaceFirst("^[A-Z_]+_", "").replaceFirst("o$", "");
         return probes.files(path -> path.startsWith(stem));
     }
@@ -103,6 +117,7 @@ final class BuildFileHunks {
     private static List<String> withoutProse(String path, String text) {
         boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
         List<String> lines = new ArrayList<>();
+        // The indentation of the keyword "help". Its text is the deeper lines that follow.
         int helpIndent = NOT_IN_HELP;
         for (String line : text.replace("\t", TAB).split("\n", -1)) {
             int indent = line.length() - line.stripLeading().length();

@@ -8,7 +8,11 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Finds the branch instructions of the conditions that a series has changed. */
+/**
+ * Finds the branch instructions of the conditions that a series has changed. The caller passes each changed line to
+ * {@link #add}, and then asks for the {@link #branches}. A condition is the head of a branch or loop, or a statement
+ * with {@code ?}, {@code &&} or {@code ||}.
+ */
 final class ChangedConditions {
     private static final Set<String> OPERATORS = Set.of("?", "&&", "||");
     private static final Pattern ASSERTION = Pattern.compile("\\w*(BUG|WARN)(_\\w+)?");
@@ -16,6 +20,7 @@ final class ChangedConditions {
     private final PatchedTree tree;
     private final LineTable table;
     private final Set<SourceLine> conditionLines = new HashSet<>();
+    /** The instructions at which those conditions start. */
     private final BitSet starts = new BitSet();
 
     ChangedConditions(PatchedTree tree, LineTable table) {
@@ -44,8 +49,8 @@ final class ChangedConditions {
     BitSet branches(Stacks stacks) {
         BitSet branches = new BitSet();
         if (!starts.isEmpty()) {
-            stacks.branchesNear(starts).forEach((branch, inlined) -> {
-                if (!Collections.disjoint(inlined, conditionLines) && !asserts(inlined.get(0))) {
+            stacks.branchesNear(starts).forEach((branch, inlineChain) -> {
+                if (!Collections.disjoint(inlineChain, conditionLines) && !asserts(inlineChain.get(0))) {
                     branches.set(branch);
                 }
             });
@@ -53,6 +58,7 @@ final class ChangedConditions {
         return branches;
     }
 
+    /** Whether a line has an assertion such as {@code VM_BUG_ON} or {@code WARN_ON_ONCE}. */
     private boolean asserts(SourceLine place) {
         String path = place.path();
         int line = place.number();

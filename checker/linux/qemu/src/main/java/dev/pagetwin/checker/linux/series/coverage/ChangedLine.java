@@ -6,7 +6,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A changed line with code. Until the base is measured, the line before a deletion stands in for it.
+ * A line of code that a series changes, and whether it ran. A deletion is represented by a line next to it, until
+ * {@link DeletedLines} has measured the deleted lines on the base, the kernel without the series.
  *
  * @param function empty outside functions
  * @param reason why it is not built or not counted; otherwise {@link Reason#NONE}
@@ -37,7 +38,7 @@ public record ChangedLine(String path, int number, String function, Status statu
         return status == Status.RAN;
     }
 
-    /** This line with the status that a reason gives to it. */
+    /** Returns a copy that is marked as not run, with the status that belongs to the reason. */
     ChangedLine notRun(Reason why) {
         return new ChangedLine(path, number, function, why.status(), why, deleted);
     }

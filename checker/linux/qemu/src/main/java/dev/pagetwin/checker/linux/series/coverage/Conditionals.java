@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The arms of a file's {@code #if}s, and whether the line table or the config shows that they were compiled. */
+/**
+ * Tells which parts of a file the preprocessor left out. An <em>arm</em> is the text between two directives of an
+ * {@code #if} ... {@code #elif} ... {@code #else} ... {@code #endif}. An arm was built if the line table has code in
+ * it. Otherwise its condition is evaluated against the config, which may give {@link Truth#UNKNOWN}.
+ */
 record Conditionals(List<Arm> arms) {
 
     /**
@@ -39,27 +43,30 @@ record Conditionals(List<Arm> arms) {
      */
     private static List<Arm> arms(IfSection section, BitSet code, Set<String> options) {
         List<Arm> arms = new ArrayList<>();
-        Truth taken = Truth.NO;
+        // Whether an earlier arm of this section was built.
+        Truth earlierArmBuilt = Truth.NO;
         List<Formula> earlierArmsFail = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
             Truth condition = Formula.parse(arm.condition(), true).evaluate(options);
             Truth built =
-                    code.get(arm.first(), arm.last()).isEmpty() ? taken.not().and(condition) : Truth.YES;
+                    code.get(arm.first(), arm.last()).isEmpty() ? earlierArmBuilt.not().and(condition) : Truth.YES;
             List<Formula> guard = new ArrayList<>(earlierArmsFail);
             guard.add(Formula.parse(arm.condition(), true));
-            Reason absence = whyLeftOut(new Formula.All(guard), options, taken == Truth.YES);
+            Reason absence = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
             arms.add(new Arm(arm.first(), arm.last(), built, absence));
             earlierArmsFail.add(Formula.parse(arm.condition(), false));
-            // A header is compiled both as C and as assembly.
+            // A header is compiled both as C and as assembly, so after a test of __ASSEMBLY__ later arms may be built
+            // too.
             boolean testsLanguage = arm.condition().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));
-            taken = testsLanguage ? Truth.UNKNOWN : taken.or(built);
+            earlierArmBuilt = testsLanguage ? Truth.UNKNOWN : earlierArmBuilt.or(built);
         }
         return arms;
     }
 
     /**
-     * Why an arm with this guard is left out. An arm that more options would build is never an inactive {@code #else}.
+     * Returns the reason to report if an arm is left out. If more config options would build it, the reason names them.
      *
+     * @param guard the arm's condition, together with the failure of all earlier arms
      * @param fallback whether an earlier arm is built in its place
      */
     private static Reason whyLeftOut(Formula guard, Set<String> options, boolean fallback) {
@@ -75,7 +82,7 @@ record Conditionals(List<Arm> arms) {
         return excluding(line).isPresent();
     }
 
-    /** Why the place just before this line was left out: the outermost arm decides. */
+    /** Returns an empty probe that says why the place just before this line was left out, by the outermost such arm. */
     Probe absence(int line) {
         return excluding(line).map(arm -> Probe.absent(arm.absence)).orElse(Probe.NO_CODE);
     }
@@ -86,7 +93,10 @@ record Conditionals(List<Arm> arms) {
                 .min(Comparator.comparingInt(Arm::first));
     }
 
-    /** Whether a line is sure to be compiled if the witness is. */
+    /**
+     * Whether {@code line} is sure to be compiled if the line {@code witness} is: each arm around it is either known to
+     * be built, or contains both.
+     */
     boolean builtWith(int line, int witness) {
         return arms.stream().allMatch(arm -> arm.built == Truth.YES || !arm.contains(line) || arm.contains(witness));
     }

@@ -12,13 +12,27 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether enough of a series ran for a pass.
+ * Decides whether enough of a series ran for a pass, and tells the user how to run the rest.
+ *
+ * <p>Coverage falls short if any of these holds:
+ *
+ * <ul>
+ *   <li>none of the changed code is built or can run;
+ *   <li>a new {@link Knob} (a run-time setting, such as a sysctl) that the run did not set guards lines that never ran;
+ *   <li>a changed function never ran at all;
+ *   <li>fewer than {@code failUnder} percent of the changed lines ran.
+ * </ul>
+ *
+ * <p>A {@link Gap} is a group of lines that did not run for the same reason.
  *
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
 public record CoverageGate(int failUnder) {
 
-    /** Whether more search could turn the result into a pass. No search reaches what a new knob guards. */
+    /**
+     * Whether running more tests could improve a coverage that is too low. Lines behind an unset knob are ignored,
+     * because no test can reach them.
+     */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
         CoverageReport rest = report.with(
@@ -34,7 +48,7 @@ public record CoverageGate(int failUnder) {
         if (report.nothingBuilt()) {
             return whyNothingCanRun(report);
         }
-        List<Knob> knobs = guards(report);
+        List<Knob> knobs = guardingKnobs(report);
         if (!knobs.isEmpty()) {
             String subject = knobs.size() == 1
                     ? "the new knob " + knobs.get(0).name() + " guards "
@@ -83,7 +97,8 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * A helper that only a changed condition keeps from running counts by its lines, as it would inside that branch.
+     * Whether a function never ran because of a condition that the series changes, and that tests no new knob. Such a
+     * function is like the body of a new branch. It lowers the percentage, but does not fail the gate by itself.
      */
     private static boolean isNewBranch(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
@@ -103,7 +118,8 @@ public record CoverageGate(int failUnder) {
                 .toList();
     }
 
-    private static List<Knob> guards(CoverageReport report) {
+    /** Returns the unset knobs that guard any gap. */
+    private static List<Knob> guardingKnobs(CoverageReport report) {
         return report.gaps().stream()
                 .flatMap(gap -> gap.knobs().stream())
                 .distinct()
@@ -140,6 +156,7 @@ public record CoverageGate(int failUnder) {
         return lines;
     }
 
+    /** Returns the lines of output for one gap. */
     private static List<String> describe(Gap gap) {
         List<String> lines = new ArrayList<>(wrap("never ran: ", gap.place()));
         Condition condition = gap.condition();
@@ -153,8 +170,11 @@ public record CoverageGate(int failUnder) {
         return lines;
     }
 
+    /**
+     * Returns the knobs to suggest: those that guard a gap, and those tested on the way to a function that never ran.
+     */
     private static Set<Knob> knobsWorthSetting(CoverageReport report) {
-        Set<Knob> knobs = new LinkedHashSet<>(guards(report));
+        Set<Knob> knobs = new LinkedHashSet<>(guardingKnobs(report));
         for (Gap gap : report.gaps()) {
             if (gap.wholeFunction()) {
                 knobs.addAll(knobsTestedBefore(gap, report));
@@ -163,7 +183,10 @@ public record CoverageGate(int failUnder) {
         return knobs;
     }
 
-    /** Code behind {@code IS_ENABLED()} looks like any other that the compiler has removed, so that counts too. */
+    /**
+     * Whether another config might build a line. That includes lines that were optimised away, because code behind a
+     * false {@code IS_ENABLED()} looks just the same.
+     */
     private static boolean mayNeedConfig(ChangedLine line) {
         return line.status() == Status.NOT_BUILT && line.reason().kind() != Reason.Kind.NO_BASE;
     }

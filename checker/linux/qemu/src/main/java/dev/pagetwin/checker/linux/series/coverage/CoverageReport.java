@@ -18,18 +18,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The measured coverage of a series, and its text formats.
+ * The result of measuring a series: the status of each changed line, hunk by hunk. It also formats that result as text,
+ * lcov and JSON. {@link PatchCoverage} makes it, and {@link CoverageGate} judges it.
  *
- * @param gaps the lines that never ran: those behind a knob first, then whole functions
- * @param knobs the knobs that the series adds
+ * @param gaps the lines that never ran, grouped by cause: those behind a knob first, then whole functions
+ * @param knobs the run-time settings that the series adds, such as sysctls
  */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
     public static final CoverageReport EMPTY = new CoverageReport(List.of(), List.of(), List.of());
 
-    /** Up to this many functions are named with their lines. */
+    /** Up to this many functions, {@link #functionsThatRan} lists line numbers as well as names. */
     private static final int FEW_FUNCTIONS = 3;
 
-    /** This report with other hunks, and further gaps. A gap keeps only the lines that those hunks have. */
+    /** Returns a copy with other hunks and with further gaps. Each gap keeps only the lines that the new hunks have. */
     CoverageReport with(List<HunkCoverage> newHunks, List<Gap> moreGaps) {
         Set<ChangedLine> keptLines = new HashSet<>();
         newHunks.forEach(hunk -> keptLines.addAll(hunk.lines()));
@@ -52,7 +53,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return hunks.stream().mapToInt(hunk -> hunk.count(status)).sum();
     }
 
-    /** The number of lines that should run. */
+    /** Returns the number of changed lines that are expected to run; see {@link ChangedLine#counts}. */
     public int counted() {
         return (int) lines().stream().filter(ChangedLine::counts).count();
     }
@@ -75,7 +76,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return String.format(Locale.ROOT, "%,d of %s ran", count(Status.RAN), Phrases.count(counted(), "changed line"));
     }
 
-    /** {@link #linesRan}, with the functions. */
+    /** Returns one line such as {@code 14 of 16 changed lines ran, in 2 of 3 functions}. */
     public String summary() {
         Collection<List<ChangedLine>> functions = functions(ChangedLine::counts);
         long functionsRun = functions.stream()
@@ -92,7 +93,10 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return text;
     }
 
-    /** For each reason, the files with such lines: {@code other architecture: arch/x86/mm/a.c}. */
+    /**
+     * Lists the lines with a status, in one entry for each reason, such as
+     * {@code other architecture: arch/x86/mm/a.c:3-5}.
+     */
     public List<String> places(Status status) {
         List<String> places = new ArrayList<>();
         for (List<ChangedLine> lines :
@@ -108,14 +112,17 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return places;
     }
 
-    /** The patches, counted from 1, from which the lines that ran may come. */
+    /** Returns the numbers of the patches, from 1, that may have changed a line that ran. */
     public Set<Integer> patchesThatRan(Series series) {
         Set<Integer> patches = new HashSet<>();
         hunks.forEach(hunk -> patches.addAll(hunk.patchesThatRan(series)));
         return patches;
     }
 
-    /** Where changed code ran. Empty if none did. */
+    /**
+     * Says where changed code ran, such as {@code mm/a.c:3-5 in f()}, or only {@code f(), g(), ...} if there are many
+     * functions. Empty if none ran.
+     */
     public String functionsThatRan() {
         Collection<List<ChangedLine>> linesByFunction =
                 group(ChangedLine::ran, line -> line.file() + ":" + line.function());
@@ -138,6 +145,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      * overlooks them.
      */
     public String lcov() {
+        // For each path, whether each line ran. A line that is listed twice must have run both times.
         Map<String, Map<Integer, Boolean>> files = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
             for (ChangedLine line : hunk.lines()) {
@@ -172,6 +180,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return group(lines().stream().filter(filter).toList(), key);
     }
 
+    /** Splits lines into groups with equal keys, and keeps their order. */
     private static Collection<List<ChangedLine>> group(List<ChangedLine> lines, Function<ChangedLine, String> key) {
         return lines.stream()
                 .collect(Collectors.groupingBy(key, LinkedHashMap::new, Collectors.toList()))

@@ -9,14 +9,26 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Measures the lines that a series deletes. Only the base can run them. */
+/**
+ * Measures the coverage of the lines that a series deletes. The patched kernel no longer has them, so at first the code
+ * around a deletion stands in for it. But only the base, the kernel without the series, can show that a test runs the
+ * deleted lines themselves.
+ *
+ * <ol>
+ *   <li>The series is reversed, so that its deleted lines become added lines of the base, which a {@link PatchCoverage}
+ *       can measure.
+ *   <li>{@link #run} runs test programs on the base, until those lines have run.
+ *   <li>{@link #addTo} puts the result into the report of the patched kernel.
+ * </ol>
+ */
 public final class DeletedLines {
+    /** The coverage of the reversed series, on the base. */
     private final PatchCoverage reversed;
 
     /** The deleted lines that have to run, numbered as in the base. */
-    private final Set<SourceLine> counted = new HashSet<>();
+    private final Set<SourceLine> requiredLines = new HashSet<>();
 
-    /** Whether a stop has kept the base from running the programs. */
+    /** Whether the user stopped the run before the base had finished. */
     private boolean interrupted;
 
     /**
@@ -27,12 +39,14 @@ public final class DeletedLines {
      */
     public DeletedLines(PatchCoverage patched, PatchCoverage reversed) {
         this.reversed = reversed;
+        // Only the lines matter here, so no instruction is given as run. Both lists have the same hunks in order.
         List<HunkCoverage> newHunks = patched.lines(new BitSet()).hunks();
         List<HunkCoverage> oldHunks = reversed.lines(new BitSet()).hunks();
         for (int i = 0; i < newHunks.size(); i++) {
-            // A line that is rewritten counts by its new text, and a function that is gone by the calls to it.
+            // Rewritten lines are measured in the patched kernel. The lines of a removed function are left out too,
+            // because the deleted calls to it are measured.
             if (losesCode(oldHunks.get(i), newHunks.get(i))) {
-                counted.addAll(oldHunks.get(i).lines().stream()
+                requiredLines.addAll(oldHunks.get(i).lines().stream()
                         .filter(patched::hasFunctionOf)
                         .map(ChangedLine::place)
                         .toList());
@@ -40,6 +54,7 @@ public final class DeletedLines {
         }
     }
 
+    /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
         return !before.deletion()
                 && (after.deletion() || before.lines().size() > after.lines().size());
@@ -47,12 +62,13 @@ public final class DeletedLines {
 
     /** The instructions of the deleted lines that have not run, given the instructions that the base has run. */
     public BitSet missed(BitSet executed) {
-        return counted.isEmpty() ? new BitSet() : missedIn(reversed.measure(executed));
+        return requiredLines.isEmpty() ? new BitSet() : missedIn(reversed.measure(executed));
     }
 
+    /** Returns the instructions of the deleted lines that never ran according to a report on the base. */
     private BitSet missedIn(CoverageReport ofBase) {
         return reversed.instructions(ofBase.lines().stream()
-                .filter(line -> line.status() == Status.NEVER_RAN && counted.contains(line.place()))
+                .filter(line -> line.status() == Status.NEVER_RAN && requiredLines.contains(line.place()))
                 .toList());
     }
 
@@ -65,7 +81,7 @@ public final class DeletedLines {
 
     /** Runs programs on the base until every deleted line has run, and adds their instructions to {@code executed}. */
     public void run(Base base, List<Program> programs, BitSet executed, RunContext context) {
-        if (counted.isEmpty()) {
+        if (requiredLines.isEmpty()) {
             return;
         }
         if (context.stop().requested()) {
@@ -73,7 +89,8 @@ public final class DeletedLines {
             return;
         }
         base.boot(executed);
-        // To find out which lines cannot run takes longer than the first programs, which mostly run them all.
+        // Start with the fast measurement. The full one also exempts unreachable lines, but takes longer than the first
+        // few programs, which usually run all the lines anyway.
         BitSet missed = missedIn(reversed.lines(executed));
         for (int i = 0;
                 i < programs.size() && !missed.isEmpty() && !context.stop().requested();
@@ -88,11 +105,13 @@ public final class DeletedLines {
     }
 
     /**
-     * Puts the deleted lines in place of the code around them, given the instructions that the base has run. After an
-     * interrupt the code around them stays, since the base has not had its turn.
+     * Returns the patched kernel's report with the deleted lines in place of the code that stood in for them. After an
+     * interrupt the report is unchanged.
+     *
+     * @param executed the instructions that the base has run
      */
     public CoverageReport addTo(CoverageReport report, BitSet executed) {
-        if (counted.isEmpty() || interrupted) {
+        if (requiredLines.isEmpty() || interrupted) {
             return report;
         }
         CoverageReport ofBase = reversed.measure(executed);
@@ -109,9 +128,10 @@ public final class DeletedLines {
         return report.with(hunks, gaps);
     }
 
+    /** Keeps those lines of the base that have to run, and marks them as deleted. */
     private List<ChangedLine> countedAsDeleted(List<ChangedLine> lines) {
         return lines.stream()
-                .filter(line -> counted.contains(line.place()))
+                .filter(line -> requiredLines.contains(line.place()))
                 .map(ChangedLine::asDeleted)
                 .toList();
     }
@@ -125,12 +145,13 @@ public final class DeletedLines {
         return report.with(hunks, List.of());
     }
 
+    /** Marks a line that stood in for deleted statements as not run, for lack of a base. */
     private static ChangedLine untested(ChangedLine line) {
         return line.ran() && !line.function().isEmpty() ? line.notRun(Reason.of(Reason.Kind.NO_BASE, List.of())) : line;
     }
 
     /** Whether no deleted line counts towards the coverage. */
     public boolean isEmpty() {
-        return counted.isEmpty();
+        return requiredLines.isEmpty();
     }
 }

@@ -6,7 +6,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The system calls and files through which a guest enters its kernel, read from the source of the executor. */
+/**
+ * Tells which system calls and files the guest uses. The executor is the C program that runs the tests in the guest;
+ * its source is searched with regular expressions. {@link Reachability} needs the answers, and a false "yes" only keeps
+ * code from being exempt.
+ */
 final class ExecutorSource {
     /** The text of executor.c and of the headers that it includes, apart from the generated one. */
     private static final String TEXT = CSources.EXECUTOR.withIncludes("executor.c").stream()
@@ -17,12 +21,18 @@ final class ExecutorSource {
     private static final String NR_RESTART_SYSCALL = "128";
     private static final String NR_RT_SIGRETURN = "139";
 
-    /** The numbers of the executor's system calls, and of two that the kernel makes for a process. */
+    /**
+     * The numbers of the executor's system calls, found as {@code NR_name = 12} or {@code mov x8, 12}, and of two that
+     * the kernel makes on behalf of a process.
+     */
     private static final Set<String> NUMBERS = Stream.concat(
                     Stream.of(NR_RESTART_SYSCALL, NR_RT_SIGRETURN), find("(?:\\bNR_\\w+ =|mov x8,) (\\d+)", TEXT))
             .collect(Collectors.toSet());
 
-    /** The last part of each string, and of a name such as memory.max. A conversion stands for any text. */
+    /**
+     * Matches the names of the files that the executor may open. The last word of each of its string literals counts as
+     * a name, and a printf conversion in it matches any text. A prefix such as {@code memory.} is ignored.
+     */
     private static final Pattern NAMES = Pattern.compile(find("([\\w%-]*[a-z]{2}[\\w%-]*)\"", TEXT)
             .map(name -> name.replaceAll("%\\w", ".*"))
             .collect(Collectors.joining("|", "(.*\\.)?(", ")")));

@@ -14,14 +14,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Groups the changed lines that never ran by what kept them from running: a condition, or a new knob that nothing set.
+ * Groups the changed lines that never ran into {@link Gap}s, for the report of {@link PatchCoverage}. The lines of a
+ * gap are in one function, and the same condition kept them from running.
+ *
+ * <p>A {@link Knob} is a run-time setting that the series adds, such as a sysctl. Code often stays unreached because
+ * the run left a new knob at its default. So each gap also names the unset knobs that guard it.
  */
 final class GapFinder {
-    /** Gaps behind a knob come first, and among them those with a condition. Whole functions precede parts. */
-    private static final Comparator<Gap> MOST_USEFUL_FIRST = Comparator.comparing(
-                    (Gap gap) -> gap.knobs().isEmpty())
-            .thenComparing(gap -> gap.condition() == null && !gap.knobs().isEmpty())
-            .thenComparing(gap -> !gap.wholeFunction());
+    /** The order of gaps in the report. */
+    private static final Comparator<Gap> MOST_USEFUL_FIRST = Comparator.comparingInt(GapFinder::knobRank).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
 
     /** What the lines of one gap have in common. */
     private record GapKey(
@@ -39,17 +40,32 @@ final class GapFinder {
         this.unsetKnobs = unsetKnobs;
     }
 
+    /** Ranks gaps: first code behind a test of a knob, then a knob's own handler, then gaps without a knob. */
+    private static int knobRank(Gap gap) {
+        if (!gap.isBehindKnob()) {
+            return 2;
+        }
+        return gap.condition() != null ? 0 : 1;
+    }
+
     /**
-     * A folded line or an operand has no sign of its own. Behind a knob that nothing set, it is taken not to have run.
+     * Whether a line that seems to have run, or may have, must count as not run because an unset knob guards it.
+     * Coverage cannot see two kinds of line, as the compiler makes no separate instruction for them:
+     *
+     * <ul>
+     *   <li>a later operand of a condition that ran, such as {@code f()} in {@code knob && f()};
+     *   <li>a {@link Status#FOLDED} line.
+     * </ul>
      */
     boolean isBehindKnob(ChangedLine line) {
         if (line.ran()) {
             return shortCircuit(line).isPresent();
         }
         return line.status() == Status.FOLDED
-                && !guards(line, lastCondition(line)).isEmpty();
+                && !guardingKnobs(line, lastCondition(line)).isEmpty();
     }
 
+    /** Groups the lines of these hunks that never ran, and returns the most useful gaps first. */
     List<Gap> gaps(List<HunkCoverage> hunks) {
         Map<GapKey, List<ChangedLine>> groups = new LinkedHashMap<>();
         for (HunkCoverage hunk : hunks) {
@@ -63,12 +79,13 @@ final class GapFinder {
         List<Gap> gaps = new ArrayList<>();
         groups.forEach((key, lines) -> {
             ChangedLine first = lines.get(0);
-            gaps.add(new Gap(lines, functionNeverRan(first), key.condition, guards(first, key.condition)));
+            gaps.add(new Gap(lines, functionNeverRan(first), key.condition, guardingKnobs(first, key.condition)));
         });
         gaps.sort(MOST_USEFUL_FIRST);
         return gaps;
     }
 
+    /** Whether the line's function has instructions, and none of them ran. */
     private boolean functionNeverRan(ChangedLine line) {
         SourceFunction function = functionOf(line).orElse(null);
         return function != null
@@ -76,8 +93,11 @@ final class GapFinder {
                 && !table.instructions(function).isEmpty();
     }
 
-    /** The unset knobs that the last condition tests or, without a condition, whose handler has the line. */
-    private List<Knob> guards(ChangedLine line, @Nullable Condition last) {
+    /**
+     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If no such
+     * condition is known, they are the knobs whose write handler contains the line.
+     */
+    private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition last) {
         List<Knob> guards = new ArrayList<>();
         for (Knob knob : unsetKnobs) {
             boolean inHandler =
@@ -89,6 +109,7 @@ final class GapFinder {
         return guards;
     }
 
+    /** Returns the last condition that ran on the way to a line, or null if none is found. */
     private @Nullable Condition lastCondition(ChangedLine line) {
         Optional<Condition> condition = shortCircuit(line);
         if (condition.isEmpty()) {
@@ -97,6 +118,7 @@ final class GapFinder {
         return condition.orElse(null);
     }
 
+    /** Returns the condition on this line, if its test of an unset knob may have skipped the line's operands. */
     private Optional<Condition> shortCircuit(ChangedLine line) {
         Set<String> knobState = new HashSet<>();
         unsetKnobs.forEach(knob -> knobState.addAll(knob.state()));

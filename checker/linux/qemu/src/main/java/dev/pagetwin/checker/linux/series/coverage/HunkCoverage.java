@@ -10,10 +10,11 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * The coverage of one hunk.
+ * The measured status of each line that counts in one hunk.
  *
  * @param lines the added lines, then those that are {@link ChangedLine#deleted}; empty if it changes no executable code
- * @param deletion whether the hunk adds no code
+ * @param deletion whether the hunk only deletes code. Until the deleted lines are measured on the base (see
+ *     {@link DeletedLines}), {@code lines} then holds one surrounding line that stands in for them.
  */
 public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<ChangedLine> lines, boolean deletion) {
     HunkCoverage map(UnaryOperator<ChangedLine> change) {
@@ -38,7 +39,10 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         return new HunkCoverage(file, hunk, combined, deletion);
     }
 
-    /** The patches, counted from 1, from which the lines that ran may come. A folded line may have run. */
+    /**
+     * Returns the numbers of the patches, from 1, that may have changed a line of this hunk that ran. A
+     * {@link Status#FOLDED} line may have run, so it is included.
+     */
     public Set<Integer> patchesThatRan(Series series) {
         List<ChangedLine> ran = lines.stream()
                 .filter(line -> line.ran() || line.status() == Status.FOLDED)
@@ -69,10 +73,10 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
         if (lines.isEmpty()) {
             return "no executable code";
         }
-        boolean around = deletion && !lines.get(0).deleted();
+        boolean onlySurroundingCode = deletion && !lines.get(0).deleted();
         if (count(Status.RAN) > 0) {
             long counted = lines.stream().filter(ChangedLine::counts).count();
-            return around
+            return onlySurroundingCode
                     ? "surrounding code ran"
                     : count(Status.RAN) + " of " + Phrases.count(counted, "line") + " ran";
         }
@@ -82,7 +86,7 @@ public record HunkCoverage(Series.FileChange file, Series.Hunk hunk, List<Change
             case NOT_BUILT, EXEMPT ->
                 worst.status().text() + " (" + worst.reason().text() + ")";
             case FOLDED -> "folded: cannot tell whether it ran";
-            case NEVER_RAN, RAN -> around ? "surrounding code never ran" : "never ran";
+            case NEVER_RAN, RAN -> onlySurroundingCode ? "surrounding code never ran" : "never ran";
         };
     }
 }

@@ -5,15 +5,16 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import java.util.List;
 
 /**
- * The lines of one hunk that count for coverage, each with the instructions that show that it ran.
+ * The lines of one hunk that count for coverage, each with the instructions that would show that it ran.
  *
- * @param deletion whether the hunk adds no code, so that the code around it stands in for it
+ * @param deletion whether the hunk only deletes code. Its only site is then the remaining code next to the deletion.
  */
 record HunkProbes(Series.FileChange file, Series.Hunk hunk, List<Site> sites, boolean deletion) {
     /**
-     * One line and its probe.
+     * A changed line and its {@link Probe}.
      *
-     * @param folded whether the probe is only the line's condition, which shows that the line may have run
+     * @param folded whether the compiler made no instruction for the line. The probe is then nearby code, such as the
+     *     line's condition, and shows only that the line may have run.
      */
     record Site(int line, Probe probe, boolean folded) {}
 

@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A run-time setting that a series adds.
+ * A run-time setting that a series adds, such as a sysfs file, a sysctl or a module parameter. Code that depends on one
+ * often does not run until the user sets it. {@link Knobs} finds them.
  *
  * @param name as its kind spells it, such as {@code zswap.enabled}
  * @param state the variables, static keys and accessors through which code tests it

@@ -13,17 +13,27 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The macro, call or table entry that declares a file of sysfs, procfs or the like, or a kernel parameter.
+ * The macro, call or table entry that declares a file of sysfs, procfs or the like, or a kernel parameter. It is
+ * recognised by its first three tokens, in one of two forms:
  *
- * @param words the macro and its arguments
+ * <ul>
+ *   <li>{@code MACRO(name, ...)}, as in {@code module_param(enabled, bool, 0644)};
+ *   <li>{@code .field = "name"}, as in the {@code .procname} of a sysctl table.
+ * </ul>
+ *
+ * @param name the name of the file or parameter, without quotes
+ * @param line the line of the macro or field
+ * @param words the tokens of the macro and its arguments, or of the rest of the table entry
  */
 record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
     private static final Pattern SYSFS = Pattern.compile("\\w*_ATTR(_ADMIN)?(_R[OW]|_WO)?(_MODE)?");
     private static final Pattern DEBUGFS = Pattern.compile("debugfs_create_(?!dir|symlink|automount)\\w+");
     private static final Pattern MODULE_PARAMETER =
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
+    /** The calls that create a proc file, and the macros of the table of {@code /proc/PID}. */
     private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
     private static final Set<String> BOOT_PARAMETERS = Set.of("__setup", "early_param", "core_param");
+    /** A word that makes a file read-only: a macro such as {@code __ATTR_RO}, or a mode such as 0444. */
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");
 
     /** Every declaration in a file. */
@@ -48,6 +58,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
         return found;
     }
 
+    /** Returns the kind of knob that this field of a table entry names, or null if it names none. */
     private static @Nullable Kind kindOfField(SourceFile file, Token field) {
         if (field.text().equals("procname")) {
             return Kind.SYSCTL;
@@ -58,6 +69,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
         return namesCgroupFile ? Kind.CGROUP : null;
     }
 
+    /** Returns the kind of knob that a macro or function declares, or null if it declares none. */
     private static @Nullable Kind kindOfMacro(SourceFile file, Token macro) {
         String word = macro.text();
         if (SYSFS.matcher(word).matches()) {
@@ -97,19 +109,23 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
 
     /** Whether this declares a file, and the source shows the file's name. */
     boolean isNamedFile() {
-        return kind == Kind.SYSFS || kind != Kind.BOOT_PARAMETER && words.contains('"' + name + '"');
+        return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && words.contains('"' + name + '"'));
     }
 
     boolean isWritable() {
         return switch (kind) {
-            // The mode of a parameter is that of its file; the command line can always set it.
+            // The kernel's command line can set a parameter even if its sysfs file is read-only.
             case MODULE_PARAMETER, BOOT_PARAMETER -> true;
             case CGROUP -> words.stream().anyMatch(word -> word.matches("write(_[us]64)?"));
             default -> words.stream().noneMatch(READ_ONLY.asMatchPredicate());
         };
     }
 
-    /** Whether the declaration names a handler or a table of handlers, as an argument or by convention. */
+    /**
+     * Whether a function or table handles this knob. The declaration may name it as an argument. By convention,
+     * {@code x_fops} also stands for {@code x_show} and {@code x_write}, and a sysfs file {@code x} has the handlers
+     * {@code x_show} and {@code x_store}.
+     */
     boolean names(String handler) {
         return words.contains(handler)
                 || words.contains(handler.replaceFirst("_(show|write)$", "_fops"))
@@ -122,8 +138,10 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
         named.addAll(sysfsHandlers());
         for (Unit unit : file.units()) {
             if (unit.is(Unit.Kind.DEFINITION) && words.contains(unit.name())) {
+                // The unit is a table of operations that the declaration names.
                 named.addAll(unit.words());
             } else if (unit.is(Unit.Kind.DEFINITION) && words.contains(unit.name() + "_fops")) {
+                // The unit is a macro such as DEFINE_SHOW_ATTRIBUTE(x), which makes the table x_fops.
                 named.addAll(List.of(unit.name() + "_show", unit.name() + "_write"));
             }
         }

@@ -17,16 +17,34 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Finds the knobs that a series adds, and the variables and functions behind each. */
+/**
+ * Finds the {@link Knob}s that a series adds: sysfs files, sysctls, module parameters and other run-time settings.
+ *
+ * <p>For each knob it also guesses the <em>state</em>: the names through which code can test the knob.
+ * {@link GapFinder} uses these to tell that a condition depends on a knob. The state consists of:
+ *
+ * <ol>
+ *   <li>the new names in the knob's declaration, such as the variable of a module parameter;
+ *   <li>the new variables and fields that its write handlers store to;
+ *   <li>the new macros and short functions whose value depends on the state so far.
+ * </ol>
+ *
+ * <p>All of this is judged from the tokens of the changed files, by the kernel's naming conventions.
+ */
 final class Knobs {
 
-    private static final Pattern WRITER = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
-    private static final Pattern READER = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
+    /** The usual names of handlers that set a knob. */
+    private static final Pattern WRITER_NAME = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
+    /** The usual names of handlers that do not set it. */
+    private static final Pattern READER_NAME = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
 
-    private static final Pattern WRITES = Pattern.compile(
+    /** The functions and macros that store to one of their arguments. */
+    private static final Pattern STORING_CALL = Pattern.compile(
             "WRITE_ONCE|static_(branch|key)_\\w+|kstrto\\w+|sscanf|atomic\\w*_set|\\w*(set|clear|assign)_bit");
 
-    /** A longer function does work of its own, and its result may not depend on the knob. */
+    /**
+     * The most statements in an accessor. A longer function does other work, so its result may not depend on the knob.
+     */
     private static final int ACCESSOR_STATEMENTS = 4;
 
     /** The index of the value among the words of {@code # define NAME value}. */
@@ -37,8 +55,10 @@ final class Knobs {
             "(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])";
 
     private final PatchedTree tree;
+    /** The changed C and assembly files, after the series. */
     private final List<SourceFile> files = new ArrayList<>();
-    private final Set<String> oldWords = new HashSet<>();
+    /** Every name that occurs in those files before the series. */
+    private final Set<String> oldNames = new HashSet<>();
     /** The variables, fields, constants and macros that the series defines. */
     private final Set<String> newNames = new HashSet<>();
 
@@ -52,8 +72,8 @@ final class Knobs {
                 .filter(change -> SourceFile.isSource(change.path()))
                 .toList();
         Knobs knobs = new Knobs(tree);
-        changes.forEach(change -> knobs.read(change.path()));
-        knobs.newNames.removeAll(knobs.oldWords);
+        changes.forEach(change -> knobs.collectNames(change.path()));
+        knobs.newNames.removeAll(knobs.oldNames);
         // A knob that moves to another file is not new.
         Set<String> removed = knobs.removedBy(changes);
         List<Knob> added = new ArrayList<>();
@@ -65,7 +85,7 @@ final class Knobs {
                         change.hunks().stream().anyMatch(hunk -> hunk.newFirst() <= line && line <= hunk.newLast());
                 boolean isNew = inHunk && !removed.contains(declaration.name());
                 if (isNew && declaration.kind() != Kind.PROC && built.test(file, line)) {
-                    added.add(knobs.knob(file, declaration));
+                    added.add(knobs.toKnob(file, declaration));
                 }
             }
         }
@@ -86,10 +106,11 @@ final class Knobs {
         return names;
     }
 
-    private void read(String path) {
+    /** Adds a changed file, and collects the names that it had and those that it now defines. */
+    private void collectNames(String path) {
         SourceFile file = tree.file(path);
         files.add(file);
-        oldWords.addAll(Unit.names(tree.before(path).words()));
+        oldNames.addAll(Unit.names(tree.before(path).words()));
         for (Unit unit : file.units()) {
             if (unit.is(Unit.Kind.DEFINITION)) {
                 newNames.add(unit.name());
@@ -98,7 +119,10 @@ final class Knobs {
         }
     }
 
-    /** Adds the fields that a definition declares, spelled as by {@link Unit#names()}. */
+    /**
+     * Adds the fields that a struct declares to {@link #newNames}, each with a leading dot as in {@link Unit#names()}.
+     * A field is recognised by the token after it.
+     */
     private void addFields(List<String> words) {
         for (int i = 1; i < words.size(); i++) {
             if (words.get(i).matches("[;,:\\[]") && Token.isName(words.get(i - 1))) {
@@ -107,7 +131,8 @@ final class Knobs {
         }
     }
 
-    private Knob knob(SourceFile file, KnobDeclaration declaration) {
+    /** Completes a declaration to a knob, with its write handlers and its state. */
+    private Knob toKnob(SourceFile file, KnobDeclaration declaration) {
         boolean writable = declaration.isWritable();
         List<SourceFunction> writers = declaration.handlersIn(file).stream()
                 .filter(handler -> writable && mayWrite(handler.name()))
@@ -119,16 +144,17 @@ final class Knobs {
                 file.path(),
                 declaration.line(),
                 writable,
-                writable ? state(declaration, writers) : Set.of(),
+                writable ? findState(declaration, writers) : Set.of(),
                 writers.stream().map(SourceFunction::name).collect(Collectors.toSet()));
     }
 
+    /** Whether a handler may set its knob. One whose name follows no convention is assumed to. */
     private static boolean mayWrite(String handler) {
-        return WRITER.matcher(handler).matches() || !READER.matcher(handler).matches();
+        return WRITER_NAME.matcher(handler).matches() || !READER_NAME.matcher(handler).matches();
     }
 
-    /** The new names through which code can read a knob: what its handlers store to, and the accessors of that. */
-    private Set<String> state(KnobDeclaration declaration, List<SourceFunction> writers) {
+    /** Returns the names through which code can test a knob, in the three steps of the class comment. */
+    private Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writers) {
         Set<String> state = new HashSet<>(
                 Unit.names(declaration.words().subList(1, declaration.words().size())));
         // A handler may leave the work to a setter.
@@ -136,7 +162,7 @@ final class Knobs {
                 newFunctions().filter(setter -> writers.stream().anyMatch(writer -> writer.mentions(setter.name())));
         Stream.concat(writers.stream(), setters)
                 .flatMap(function -> function.body().stream())
-                .forEach(unit -> state.addAll(written(unit)));
+                .forEach(unit -> state.addAll(namesWrittenBy(unit)));
         state.retainAll(newNames);
         boolean grew = !state.isEmpty();
         while (grew) {
@@ -157,6 +183,7 @@ final class Knobs {
         return Stream.concat(macros, functions).toList();
     }
 
+    /** Whether a function is short, and its result depends on one of the names in {@code state}. */
     private static boolean isAccessor(SourceFunction function, Set<String> state) {
         long statements = function.body().stream()
                 .filter(unit -> unit.is(Unit.Kind.STATEMENT))
@@ -166,7 +193,7 @@ final class Knobs {
         }
         boolean isPredicate = function.signature().words().contains("bool");
         for (Unit unit : function.body()) {
-            boolean decidesResult = unit.words().contains("return") || isPredicate && unit.is(Unit.Kind.CONTROL);
+            boolean decidesResult = unit.words().contains("return") || (isPredicate && unit.is(Unit.Kind.CONTROL));
             if (decidesResult && !Collections.disjoint(state, unit.names())) {
                 return true;
             }
@@ -177,20 +204,28 @@ final class Knobs {
     private Stream<SourceFunction> newFunctions() {
         return files.stream()
                 .flatMap(file -> file.functions().stream())
-                .filter(function -> !oldWords.contains(function.name()));
+                .filter(function -> !oldNames.contains(function.name()));
     }
 
-    /** The variables that a statement may store to, and the flags that it sets. */
-    private static Set<String> written(Unit unit) {
+    /**
+     * Returns the names that a statement may store to. For a plain assignment these are on its left side. For
+     * {@code flags |= FLAG}, or a call such as {@code WRITE_ONCE()}, they are all its names.
+     */
+    private static Set<String> namesWrittenBy(Unit unit) {
         List<String> words = unit.words();
-        int equals = words.indexOf("=");
-        boolean flags = equals > 0 && words.get(equals - 1).matches("[|&]");
-        return flags || words.stream().anyMatch(WRITES.asMatchPredicate())
-                ? unit.names()
-                : Unit.names(words.subList(0, Math.max(0, equals)));
+        int equalsSign = words.indexOf("=");
+        boolean changesFlags = equalsSign > 0 && words.get(equalsSign - 1).matches("[|&]");
+        if (changesFlags || words.stream().anyMatch(STORING_CALL.asMatchPredicate())) {
+            return unit.names();
+        }
+        List<String> leftSide = words.subList(0, Math.max(0, equalsSign));
+        return Unit.names(leftSide);
     }
 
-    /** The prefix of a file's parameters: its own choice, else the module that it is linked into, else its name. */
+    /**
+     * Returns the prefix of a file's module parameters, such as {@code zswap.}. It is the file's
+     * {@code MODULE_PARAM_PREFIX}, or else the module that the Makefile links the file into, or else the file's name.
+     */
     private String parameterPrefix(SourceFile file) {
         for (Unit unit : file.units()) {
             if (unit.name().equals("MODULE_PARAM_PREFIX")) {

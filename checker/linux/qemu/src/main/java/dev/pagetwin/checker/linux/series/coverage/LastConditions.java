@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
+import java.util.stream.Stream;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
@@ -18,14 +19,29 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Finds where a run turned away from code that it never reached: in the same function, or else in a caller. */
+/**
+ * Explains why a line never ran, by finding the last condition that did run on the way to it. The report shows that
+ * condition, so that the user knows what a test would have to make true. {@link GapFinder} is the caller.
+ *
+ * <p>The search reads the source as {@link Unit}s (statements, labels, and heads of branches or loops), and asks the
+ * line table which of them ran:
+ *
+ * <ol>
+ *   <li>If the line's function was entered, it walks back from the line to the nearest condition that ran and that can
+ *       bypass the line. At a label it also follows each {@code goto} that leads there.
+ *   <li>Otherwise it repeats the search at each call of the function.
+ * </ol>
+ */
 final class LastConditions {
+    /** The most files that are searched for the callers of one function. */
     private static final int MAX_FILES = 10;
+    /** The most levels of callers that are searched. */
     private static final int MAX_CALL_DEPTH = 6;
 
     private final PatchedTree tree;
     private final LineTable table;
     private final BitSet executed;
+    /** The cached results of {@link #beforeCalls}, by {@code PATH:FUNCTION}. */
     private final Map<String, Optional<Condition>> beforeCalls = new HashMap<>();
     private int callDepth;
 
@@ -35,6 +51,7 @@ final class LastConditions {
         this.executed = executed;
     }
 
+    /** Whether any instruction of a function ran. */
     boolean entered(SourceFunction function) {
         return ran(function.path(), function.first(), function.last());
     }
@@ -46,35 +63,43 @@ final class LastConditions {
                 .filter(i -> units.get(i).last() >= line && !units.get(i).is(Kind.CLOSE))
                 .findFirst()
                 .orElse(units.size() - 1);
-        return entered(function) ? within(function, index, new HashSet<>()) : beforeCalls(function);
+        return entered(function) ? searchBackwards(function, index, new HashSet<>()) : beforeCalls(function);
     }
 
     /**
-     * The statement on this line, if it tests one of these names and may then have skipped the rest of the line. The
-     * line table does not tell operands apart.
+     * Finds out whether a line may have been skipped by short-circuit evaluation. In {@code if (enabled && f())}, the
+     * line table cannot show whether {@code f()} ran, because both operands belong to one statement.
+     *
+     * @param names the variables and functions of interest, such as {@code enabled}
+     * @return the statement on this line, if it ran and one of the names decides whether the line's operands are
+     *     evaluated
      */
     Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
         for (int i = 1; i + 1 < units.size(); i++) {
             Unit unit = units.get(i);
-            if (unit.overlaps(line, line)
-                    && mayHaveRun(function, unit)
-                    && firstSkippable(function, unit, names) <= line
-                    && !allHeld(function, i)) {
-                return Optional.of(condition(function, unit));
+            boolean reached = unit.overlaps(line, line) && mayHaveRun(function, unit);
+            if (reached && firstSkippableLine(function, unit, names) <= line && !allOperandsRan(function, i)) {
+                return Optional.of(toCondition(function, unit));
             }
         }
         return Optional.empty();
     }
 
-    /** A condition that begins with an inlined call may have no instruction of its own. */
+    /**
+     * Whether a unit ran. A condition that begins with an inlined call may have no instruction of its own, and is
+     * assumed to have run if its function was entered.
+     */
     private boolean mayHaveRun(SourceFunction function, Unit unit) {
         Set<Integer> own = table.instructions(function.path(), unit.first(), unit.last());
         return own.isEmpty() ? entered(function) : own.stream().anyMatch(executed::get);
     }
 
-    /** The line of the first operand that is evaluated only for some values of one of the names. */
-    private int firstSkippable(SourceFunction function, Unit unit, Set<String> names) {
+    /**
+     * Finds the first of the names in a unit, then the next {@code &&}, {@code ||} or {@code ?}, and returns the line
+     * of the token after that operator. Returns {@link Integer#MAX_VALUE} if there is no such token.
+     */
+    private int firstSkippableLine(SourceFunction function, Unit unit, Set<String> names) {
         if (Collections.disjoint(names, unit.names())) {
             return Integer.MAX_VALUE;
         }
@@ -88,65 +113,72 @@ final class LastConditions {
                 .orElse(Integer.MAX_VALUE);
     }
 
-    /** Whether the body of a condition without alternatives ran, which shows that every operand did. */
-    private boolean allHeld(SourceFunction function, int index) {
+    /**
+     * Whether every operand of the condition at an index is known to have been evaluated. That is so if the condition
+     * has no {@code ||} or {@code ?}, and its body ran.
+     */
+    private boolean allOperandsRan(SourceFunction function, int index) {
         Unit control = function.units().get(index);
-        return control.is(Kind.CONTROL)
-                && Collections.disjoint(control.words(), List.of("||", "?"))
-                && function.units().stream()
-                        .skip(index + 1)
-                        .takeWhile(unit -> unit.depth() > control.depth())
-                        .anyMatch(unit ->
-                                unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
+        if (!control.is(Kind.CONTROL) || !Collections.disjoint(control.words(), List.of("||", "?"))) {
+            return false;
+        }
+        Stream<Unit> body = function.units().stream().skip(index + 1).takeWhile(unit -> unit.depth() > control.depth());
+        return body.anyMatch(unit -> unit.first() > control.last() && ran(function.path(), unit.first(), unit.last()));
     }
 
     /**
-     * Walks back from a unit to the nearest condition that ran and that can bypass the unit.
+     * Walks back from the unit at an index to the nearest condition that ran and that can bypass the unit. Such a
+     * condition either encloses the unit, or comes before it and jumps away, as {@code if (err) return;} does.
      *
-     * @param labels the labels whose jumps were followed already
+     * @param followedLabels the labels whose jumps were followed already
      */
-    private Optional<Condition> within(SourceFunction function, int index, Set<String> labels) {
+    private Optional<Condition> searchBackwards(SourceFunction function, int index, Set<String> followedLabels) {
         List<Unit> units = function.units();
+        // The depth of the block that the walk is in. It falls as the walk leaves blocks.
         int depth = units.get(index).depth();
-        // Earlier arms of the same "if" or "switch" are not on the way.
-        boolean otherArm = false;
+        // True while the walk passes earlier branches of the same "if" or "switch", which are not on the way to the
+        // unit.
+        boolean inEarlierBranch = false;
         for (int i = index; i > 0; i--) {
             Unit unit = units.get(i);
             String word = unit.words().get(0);
             if (unit.is(Kind.LABEL) && unit.depth() <= depth && word.matches("case|default")) {
-                otherArm = true;
-            } else if (unit.is(Kind.LABEL) && !otherArm && labels.add(word)) {
-                Optional<Condition> jump = beforeJumps(function, word, labels);
+                inEarlierBranch = true;
+            } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(word)) {
+                Optional<Condition> jump = beforeJumps(function, word, followedLabels);
                 if (jump.isPresent()) {
                     return jump;
                 }
             } else if (unit.is(Kind.CONTROL) && i < index) {
                 boolean encloses = unit.depth() < depth;
                 if (word.equals("else")) {
-                    // The "if" of this "else" is at the same depth, and has yet to be met.
+                    // An "else" tests nothing. Stay at the depth of its body, so that its "if" counts as enclosing.
 
                     if (encloses) {
-                        otherArm = true;
+                        inEarlierBranch = true;
                         depth = unit.depth() + 1;
                     }
                     continue;
                 }
-                boolean canBypass = encloses || !otherArm && leaves(units, i, depth);
+                boolean canBypass = encloses || (!inEarlierBranch && jumpsAway(units, i, depth));
                 if (canBypass && !word.equals("do") && ran(function.path(), unit.first(), unit.last())) {
-                    return Optional.of(condition(function, unit));
+                    return Optional.of(toCondition(function, unit));
                 }
-                otherArm &= !encloses;
+                if (encloses) {
+                    inEarlierBranch = false;
+                }
                 depth = Math.min(depth, unit.depth());
             }
         }
         return Optional.empty();
     }
 
-    private Optional<Condition> beforeJumps(SourceFunction function, String label, Set<String> labels) {
+    /** Searches back from each {@code goto} to a label, and returns the first condition that is found. */
+    private Optional<Condition> beforeJumps(SourceFunction function, String label, Set<String> followedLabels) {
         List<Unit> units = function.units();
         for (int i = 0; i < units.size(); i++) {
             if (units.get(i).words().equals(List.of("goto", label, ";"))) {
-                Optional<Condition> condition = within(function, i, labels);
+                Optional<Condition> condition = searchBackwards(function, i, followedLabels);
                 if (condition.isPresent()) {
                     return condition;
                 }
@@ -155,8 +187,11 @@ final class LastConditions {
         return Optional.empty();
     }
 
-    /** Whether the body of a branch jumps past the code that follows it at this depth. */
-    private static boolean leaves(List<Unit> units, int control, int depth) {
+    /**
+     * Whether the body of the branch at index {@code control} jumps past the later code at {@code depth}. Any jump does
+     * so from a branch at that depth. From a deeper branch, only {@code return} and {@code goto} are sure to.
+     */
+    private static boolean jumpsAway(List<Unit> units, int control, int depth) {
         int own = units.get(control).depth();
         return units.subList(control + 1, units.size()).stream()
                 .takeWhile(unit -> unit.depth() > own)
@@ -170,6 +205,7 @@ final class LastConditions {
         if (beforeCalls.containsKey(key) || callDepth == MAX_CALL_DEPTH) {
             return beforeCalls.getOrDefault(key, Optional.empty());
         }
+        // This placeholder ends the search in recursive functions.
         beforeCalls.put(key, Optional.empty());
         callDepth++;
         Optional<Condition> found = searchCallers(callee);
@@ -178,15 +214,16 @@ final class LastConditions {
         return found;
     }
 
+    /** Does the search of {@link #beforeCalls}, without its cache. */
     private Optional<Condition> searchCallers(SourceFunction callee) {
         for (SourceFunction caller : callersOf(callee)) {
             for (Unit call : caller.body()) {
                 if (!call.words().contains(callee.name())) {
                     continue;
                 }
-                // The left side of "&&" may have decided.
+                // The call is in a condition that ran, so an earlier operand must have skipped it.
                 if (call.is(Kind.CONTROL) && ran(caller.path(), call.first(), call.last())) {
-                    return Optional.of(condition(caller, call));
+                    return Optional.of(toCondition(caller, call));
                 }
                 Optional<Condition> earlier = before(caller, call.first());
                 if (earlier.isPresent()) {
@@ -197,7 +234,7 @@ final class LastConditions {
         return Optional.empty();
     }
 
-    /** The callers that ran come first, since they are nearer than any condition above one that did not. */
+    /** Returns the functions that name a callee. Those that ran come first, since their conditions are the nearest. */
     private List<SourceFunction> callersOf(SourceFunction callee) {
         List<SourceFile> files =
                 callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
@@ -208,13 +245,17 @@ final class LastConditions {
                 .toList();
     }
 
-    private Condition condition(SourceFunction function, Unit control) {
+    /**
+     * Describes a unit as a {@link Condition}. If it tests a variable that the function has assigned earlier, the names
+     * in that assignment count as tested too.
+     */
+    private Condition toCondition(SourceFunction function, Unit control) {
         Set<String> names = new HashSet<>(control.names());
         for (Unit unit : function.body()) {
-            int assigns = unit.words().indexOf("=");
-            if (assigns > 0
+            int equalsSign = unit.words().indexOf("=");
+            if (equalsSign > 0
                     && unit.last() < control.first()
-                    && control.names().contains(unit.words().get(assigns - 1))) {
+                    && control.names().contains(unit.words().get(equalsSign - 1))) {
                 names.addAll(unit.names());
             }
         }

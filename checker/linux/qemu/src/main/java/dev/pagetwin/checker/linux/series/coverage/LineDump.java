@@ -21,10 +21,25 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Parses the line table that readelf prints. */
+/**
+ * Parses a kernel's line table from the output of {@code readelf --debug-dump=decodedline}, for {@link LineTable}. The
+ * output looks like this:
+ *
+ * <pre>
+ * CU: mm/rmap.c:                               a compilation unit starts
+ * rmap.c     120   0xffff800080201000     x    a row; x marks the start of a statement
+ * include/linux/mm.h:                          a heading: the next rows are from this file
+ * mm.h        88   0xffff800080201008     x
+ * mm.h         -   0xffff800080201040          a sequence of rows ends
+ * </pre>
+ *
+ * <p>Each sequence starts in the unit's first file, without a heading. Rows have only a base name, so such rows are
+ * collected until the unit ends, and their path is then guessed.
+ */
 final class LineDump {
     private static final Duration TIME_LIMIT = Duration.ofMinutes(10);
     private static final String UNIT_HEADING = "CU: ";
+    /** The start of the address column, in a row whose code is in the kernel. */
     private static final String KERNEL_ADDRESS = " 0xffff";
 
     /** Stands for the line number in the row that ends a sequence. */
@@ -34,19 +49,25 @@ final class LineDump {
     private static final String STATEMENT_MARK = "x";
 
     private final Build build;
-    /** gcc has a row for the line of an inlined call. clang has rows only for the callee. */
+    /** Whether rows for the lines of inlined calls must be added. gcc writes such rows, and clang does not. */
     private final boolean needsCalls;
 
+    /** The result: the rows of each file, by path. */
     private final Map<String, List<Long>> files = new HashMap<>();
+    /** A cache of the path in each heading. */
     private final Map<String, String> paths = new HashMap<>();
+    /** The paths of the headings in the current unit. */
     private final Set<String> headings = new HashSet<>();
 
-    /** Each sequence starts in the unit's first file, of which readelf prints only the base name. */
+    /** The current unit's rows that have no heading. */
     private final List<Long> firstRows = new ArrayList<>();
 
+    /** The addresses at which statements start; collected only if {@link #needsCalls}. */
     private final SortedSet<Long> statements = new TreeSet<>();
 
+    /** The base name in {@link #firstRows}, with a leading slash. */
     private String firstName = "";
+    /** The path of the current compilation unit. */
     private String unit = "";
 
     /** The list that takes the next row. */
@@ -66,6 +87,7 @@ final class LineDump {
         LineDump dump = new LineDump(build, tools.llvm() != null);
         Path text = Files.createTempFile(build.directory(), "dump", null);
         try {
+            // The output is large, so the shell sends it to a file.
             List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
             command.addAll(tools.command(
                     build.directory(),
@@ -82,6 +104,7 @@ final class LineDump {
         }
         dump.endUnit();
         new Stacks(build, tools).inlinedCalls(dump.statements).forEach(dump::addRows);
+        // An absolute path is outside the tree.
         dump.files
                 .entrySet()
                 .removeIf(
@@ -93,9 +116,10 @@ final class LineDump {
     }
 
     private void addRows(SourceLine line, List<Long> addresses) {
-        addresses.forEach(address -> file(line.path()).add(LineTable.row(line.number(), address)));
+        addresses.forEach(address -> rowsOf(line.path()).add(LineTable.row(line.number(), address)));
     }
 
+    /** Parses one line of the output. */
     private void accept(String line) {
         if (line.startsWith(UNIT_HEADING)) {
             endUnit();
@@ -103,22 +127,24 @@ final class LineDump {
         } else if (line.endsWith(":") || line.endsWith(":[++]")) {
             String path = paths.computeIfAbsent(line, this::path);
             headings.add(path);
-            rows = file(path);
+            rows = rowsOf(path);
         } else {
-            row(line);
+            parseRow(line);
         }
     }
 
-    private void row(String line) {
-        // A kernel has two million rows, and a search that starts at a space would stop at each column's padding.
-        int address = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
-        if (address < 0 && line.contains(END_OF_SEQUENCE)) {
+    /**
+     * Parses a row. It is kept only if it starts a statement and has a kernel address, which discarded sections lack.
+     */
+    private void parseRow(String line) {
+        // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
+        int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
+        if (addressColumn < 0 && line.contains(END_OF_SEQUENCE)) {
             rows = firstRows;
-        } else if (address > 0) {
-            // Only statements count, and discarded sections have no kernel address.
-            String place = line.substring(0, address).stripTrailing();
-            int number = Integer.parseInt(place.substring(place.lastIndexOf(' ') + 1));
-            long start = Long.parseUnsignedLong(line, address + " 0x".length(), line.indexOf(' ', address + 1), 16);
+        } else if (addressColumn > 0) {
+            String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
+            int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
+            long start = Long.parseUnsignedLong(line, addressColumn + " 0x".length(), line.indexOf(' ', addressColumn + 1), 16);
             rows.add(LineTable.row(number, start));
             if (needsCalls) {
                 statements.add(start);
@@ -138,23 +164,27 @@ final class LineDump {
         rows = firstRows;
     }
 
-    /** Gives the rows without a heading to the only file with their base name, looking at the likeliest files first. */
+    /**
+     * Gives the rows without a heading to the only file with their base name. The candidates are the unit itself, then
+     * its headings, then all sources of the kernel. If no file is unique, the rows are dropped.
+     */
     private void assignFirstRows() {
         for (Set<String> candidates : List.of(Set.of(unit), headings, build.inputs())) {
             List<String> matches = candidates.stream()
                     .filter(path -> ("/" + path).endsWith(firstName))
                     .toList();
             if (matches.size() == 1) {
-                file(matches.get(0)).addAll(firstRows);
+                rowsOf(matches.get(0)).addAll(firstRows);
                 return;
             }
         }
     }
 
-    private List<Long> file(String path) {
+    private List<Long> rowsOf(String path) {
         return files.computeIfAbsent(path, unused -> new ArrayList<>());
     }
 
+    /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */
     private String path(String heading) {
         return build.relative(
                 new String(heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1), UTF_8));

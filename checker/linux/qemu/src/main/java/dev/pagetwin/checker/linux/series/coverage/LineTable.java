@@ -24,9 +24,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The instructions at which the statements of each source line start, numbered by {@link Trace#instruction}. */
+/**
+ * Maps each source line of a built kernel to the instructions at which its statements start. Instructions are numbered
+ * by {@link Trace#instruction}.
+ *
+ * <p>{@link LineDump} reads the table from the debug information, which is slow, so it is cached in a binary file. That
+ * file has the number of source files, and then for each its path, its number of rows, and the sorted rows.
+ */
 final class LineTable {
-    /** Sorted rows, with the line in the upper half and the instruction in the lower. */
+    /** The sorted rows of each file, by path. See {@link #row} for their encoding. */
     private final Map<String, long[]> files;
 
     private LineTable(Map<String, long[]> files) {
@@ -84,6 +90,9 @@ final class LineTable {
         return new LineTable(files);
     }
 
+    /**
+     * Packs a row into a long: the line in the upper half, and the instruction in the lower. Rows thus sort by line.
+     */
     static long row(int line, long address) {
         return (long) line << Integer.SIZE | Trace.instruction(address);
     }
@@ -112,8 +121,10 @@ final class LineTable {
     public Set<Integer> instructions(String path, int first, int last) {
         long[] rows = rows(path);
         Set<Integer> instructions = new HashSet<>();
-        // No row has this key, so the search returns the insertion point.
-        int start = -Arrays.binarySearch(rows, row(first, 0) - 1) - 1;
+        // This key sorts just before the rows of the first line. No row has it, so the search returns -(insertion
+        // point) - 1.
+        long keyBeforeFirst = row(first, 0) - 1;
+        int start = -Arrays.binarySearch(rows, keyBeforeFirst) - 1;
         for (int i = start; i < rows.length && line(rows[i]) <= last; i++) {
             instructions.add(instruction(rows[i]));
         }

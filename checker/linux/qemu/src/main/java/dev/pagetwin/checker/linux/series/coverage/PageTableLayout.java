@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** A layout of page tables under which some code does other things. That code is known by the names that it uses. */
+/**
+ * A page table layout other than the default one, under which some code behaves differently. If a series changes such
+ * code, the report advises a second run with that layout. The code is recognised by the names that it uses.
+ */
 enum PageTableLayout {
     /** With 39 address bits and 4K pages, the PUD is folded into the PGD. */
     FOUR_LEVELS(
@@ -18,9 +21,13 @@ enum PageTableLayout {
             "CONFIG_ARM64_16K_PAGES",
             Set.of("CONFIG_ARM64_16K_PAGES", "CONFIG_ARM64_64K_PAGES"));
 
+    /** The identifiers whose meaning depends on the layout. */
     private final Pattern names;
+    /** What differs, in the words of the advice. */
     private final String property;
+    /** The config option to suggest. */
     private final String option;
+    /** The options with which a kernel already has this layout. */
     private final Set<String> chosenBy;
 
     PageTableLayout(String names, String property, String option, Set<String> chosenBy) {

@@ -17,17 +17,33 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 
-/** Maps the changed lines of a series to instructions of the patched kernel, and measures which of them ran. */
+/**
+ * Measures which changed lines of a patch series ran in the patched kernel.
+ *
+ * <ol>
+ *   <li>{@link #of} gives each changed line a {@link Probe}: the instructions whose execution shows that the line ran.
+ *       A line with its probe is a {@link Site}.
+ *   <li>The search for tests aims at those instructions; see {@link #changedCode}.
+ *   <li>{@link #measure} takes the instructions that ran, and reports the status of each line. It also explains the
+ *       lines that did not run, and exempts those that the guest can never reach.
+ * </ol>
+ *
+ * <p>Sets of instructions are bit sets, numbered as in the {@link LineTable}. A {@link Knob} is a run-time setting that
+ * the series adds, such as a sysctl.
+ */
 public final class PatchCoverage {
+    /** The paths of documentation, user-space tools and hidden files. */
     private static final Pattern NOT_KERNEL = Pattern.compile(
             "(Documentation|LICENSES|tools)/.*|.*\\.(rst|txt|md)|(.*/)?(MAINTAINERS|CREDITS|COPYING|README|\\.[^/]*)");
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("arch/(?!arm64/).*/.*");
 
+    /** Every hunk of the series, in order. */
     private final List<HunkProbes> hunks = new ArrayList<>();
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;
     private final List<Knob> knobs;
+    /** The files that the run writes, and its kernel parameters. */
     private final List<String> settings;
     private boolean changesCode;
 
@@ -50,7 +66,7 @@ public final class PatchCoverage {
     public static PatchCoverage of(Path tree, Series series, Build patched, Toolchain tools, List<String> settings) {
         PatchedTree sources = new PatchedTree(tree, series, patched, tools);
         PatchCoverage coverage = new PatchCoverage(sources, LineTable.of(patched, tools), series, settings);
-        series.changes().forEach(coverage::add);
+        series.changes().forEach(coverage::addHunks);
         return coverage;
     }
 
@@ -69,7 +85,8 @@ public final class PatchCoverage {
         return names;
     }
 
-    private void add(Series.FileChange change) {
+    /** Adds the hunks of one changed file, with their probes. */
+    private void addHunks(Series.FileChange change) {
         if (!tree.inputs().contains(change.path())
                 && NOT_KERNEL.matcher(change.path()).matches()) {
             change.hunks().forEach(hunk -> hunks.add(HunkProbes.withoutCode(change, hunk)));
@@ -94,14 +111,17 @@ public final class PatchCoverage {
         return knobs.stream().filter(knob -> !knob.isAmong(settings)).toList();
     }
 
-    /** For each other page table layout on which changed lines depend: the first such line, and how to test it. */
+    /**
+     * Returns advice for each page table layout that this kernel lacks and that changed lines depend on. The advice
+     * names the first such line, and the config option with which to test it.
+     */
     public List<String> layouts() {
         List<String> notes = new ArrayList<>();
         for (PageTableLayout layout : PageTableLayout.values()) {
             for (HunkProbes hunk : hunks) {
                 if (hunk.inSource()
                         && !hunk.sites().isEmpty()
-                        && layout.mattersTo(words(hunk.path(), hunk.hunk()), tree.options())) {
+                        && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
                     notes.add(new SourceLine(hunk.path(), hunk.sites().get(0).line()) + " " + layout.advice());
                     break;
                 }
@@ -111,14 +131,17 @@ public final class PatchCoverage {
     }
 
     /** The new and old words of a hunk, and the name of its function. */
-    private List<String> words(String path, Series.Hunk hunk) {
+    private List<String> wordsOfHunk(String path, Series.Hunk hunk) {
         List<String> words = new ArrayList<>(tree.file(path).words(hunk.newFirst(), hunk.newLast()));
         words.addAll(tree.before(path).words(hunk.oldFirst(), hunk.oldLast()));
         tree.functionAt(path, hunk.newFirst()).ifPresent(function -> words.add(function.name()));
         return words;
     }
 
-    /** The instructions that direct the search. A Makefile's lines are left out, since they stand for whole files. */
+    /**
+     * Returns the instructions that the search should try to reach. Changes to a Makefile are left out, since their
+     * probes are whole files.
+     */
     public BitSet changedCode() {
         BitSet changedCode = new BitSet();
         for (HunkProbes hunk : hunks) {
@@ -129,7 +152,10 @@ public final class PatchCoverage {
         return changedCode;
     }
 
-    /** The compiler often merges error paths. A hunk that is left without instructions is somewhere in its function. */
+    /**
+     * Returns the instructions to aim at for a hunk. The compiler often merges error paths, which leaves a hunk without
+     * instructions. The target is then its whole function.
+     */
     private Probe searchTarget(HunkProbes hunk) {
         Probe own = hunk.anyLine();
         return own.equals(Probe.OPTIMISED)
@@ -137,7 +163,7 @@ public final class PatchCoverage {
                 : own;
     }
 
-    /** The instructions of the lines that the series adds, without those beside a deletion. */
+    /** Returns the instructions of the added lines. Code that only stands in for a deletion is left out. */
     public BitSet added() {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
@@ -171,14 +197,15 @@ public final class PatchCoverage {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkProbes hunk : hunks) {
             List<ChangedLine> lines = hunk.sites().stream()
-                    .map(site -> line(hunk.path(), site, executed))
+                    .map(site -> measureLine(hunk.path(), site, executed))
                     .toList();
             measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
         }
         return new CoverageReport(measured, List.of(), knobs);
     }
 
-    private ChangedLine line(String path, Site site, BitSet executed) {
+    /** Returns the status of one changed line, given the instructions that ran. */
+    private ChangedLine measureLine(String path, Site site, BitSet executed) {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
@@ -189,6 +216,7 @@ public final class PatchCoverage {
         return site.probe().ran(executed) ? line : line.notRun(Reason.NONE);
     }
 
+    /** Returns why a line has no instructions in this kernel. */
     private static Reason whyAbsent(String path, Site site) {
         if (OTHER_ARCHITECTURE.matcher(path).matches()) {
             return Reason.of(Reason.Kind.ARCHITECTURE, List.of());
@@ -199,9 +227,10 @@ public final class PatchCoverage {
     /** The status of each line, given the instructions that ran, and what kept the other lines from running. */
     public CoverageReport measure(BitSet executed) {
         GapFinder gapFinder = new GapFinder(tree, table, executed, unsetKnobs());
-        Reachability reachability = new Reachability(tree, table, probes, executed, this::isOpened);
+        Reachability reachability = new Reachability(tree, table, probes, executed, this::isUsedByRun);
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : lines(executed).hunks()) {
+            // First correct the lines that only seem to have run, and then exempt those that cannot run.
             HunkCoverage guarded = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
             measured.add(guarded.map(
                     line -> whyUnreachable(line, reachability).map(line::notRun).orElse(line)));
@@ -209,13 +238,17 @@ public final class PatchCoverage {
         return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
     }
 
-    /** Whether the run uses a file or parameter. A new knob is there to be set, so what it runs has to be tested. */
-    private boolean isOpened(KnobDeclaration file) {
+    /**
+     * Whether the run counts as using a sysfs file, a sysctl or the like. A new writable knob always counts, even if
+     * the run does not set it: the user could, so the code behind it is not exempt from testing.
+     */
+    private boolean isUsedByRun(KnobDeclaration file) {
         List<String> writableKnobs =
                 knobs.stream().filter(Knob::writable).map(Knob::name).toList();
         return Knob.isAmong(file.name(), settings) || Knob.isAmong(file.name(), writableKnobs);
     }
 
+    /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
         if (line.status() != Status.NEVER_RAN && line.reason().kind() != Reason.Kind.OPTIMISED) {
             return Optional.empty();
@@ -229,7 +262,11 @@ public final class PatchCoverage {
         return uncalled && isNewAndUnused(function) ? Optional.empty() : reason;
     }
 
-    /** A new function that the series uses in no config is untested, and not through a limit of the guest. */
+    /**
+     * Whether the series adds a function and never uses it, not even under an {@code #ifdef}. Such a function counts as
+     * untested, since the guest is not to blame. An {@code __exit} function never runs in a built-in driver, and stays
+     * exempt.
+     */
     private boolean isNewAndUnused(SourceFunction function) {
         if (function.signature().words().contains("__exit")) {
             return false;
@@ -249,7 +286,7 @@ public final class PatchCoverage {
         return true;
     }
 
-    /** Whether this kernel has the function of another kernel's line. */
+    /** Whether the function of a line of the base still exists in this kernel. Assembly always counts as existing. */
     boolean hasFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {
             return line.path().endsWith(".S");

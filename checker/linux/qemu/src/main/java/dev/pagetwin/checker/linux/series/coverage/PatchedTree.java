@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The sources and config of the patched kernel. Files are read on demand. */
+/**
+ * Gives the classes of this package the sources and the config of the patched kernel. A file comes from the series if
+ * that changes it, and otherwise from the user's tree. Files are read and parsed on demand, and cached by path.
+ */
 final class PatchedTree {
     private final Path root;
     private final List<String> inputs;
@@ -50,6 +53,7 @@ final class PatchedTree {
                 .collect(Collectors.toSet());
     }
 
+    /** Orders files for searches that look at only a few of them: the likeliest come first. */
     private static int searchRank(String path, Set<String> changed) {
         if (changed.contains(path)) {
             return 0;
@@ -67,6 +71,7 @@ final class PatchedTree {
         return options;
     }
 
+    /** Returns the kernel's call graph, which is decoded on the first call. */
     References references() {
         References known = references;
         if (known == null) {
@@ -84,7 +89,7 @@ final class PatchedTree {
         return SourceFile.isSource(path) ? file(path).functionAt(line) : Optional.empty();
     }
 
-    /** The first of the {@link #inputs} that contain a name. */
+    /** Returns the first {@code limit} compiled C and assembly files whose text contains a name. */
     List<SourceFile> mentioning(String name, int limit) {
         return inputs.stream()
                 .filter(path -> text(path).contains(name) && SourceFile.isSource(path))

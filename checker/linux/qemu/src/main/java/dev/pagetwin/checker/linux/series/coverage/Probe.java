@@ -7,14 +7,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The instructions of which one must run for a piece of source to count as run.
+ * The evidence for a piece of source: the piece counts as run if any one of these instructions has run.
  *
- * @param missing if there are none, why the code is not in the kernel; NONE if it is not executable
+ * @param instructions the instructions, numbered as in the {@link LineTable}
+ * @param missing why there are no instructions; {@link Reason#NONE} if there are some, or if the source is not
+ *     executable
  */
 record Probe(Set<Integer> instructions, Reason missing) {
+    /** The source is not executable, so coverage ignores it. */
     static final Probe NO_CODE = of(Set.of());
+    /** The source's file is not compiled. */
     static final Probe FILE = absent(Reason.of(Reason.Kind.FILE, List.of()));
+    /** The compiler saw the source, but left no instruction for it. */
     static final Probe OPTIMISED = absent(Reason.of(Reason.Kind.OPTIMISED, List.of()));
+    /** The name has several definitions under {@code #if}s, and it is unknown which was compiled. */
     static final Probe AMBIGUOUS = absent(Reason.of(Reason.Kind.AMBIGUOUS, List.of()));
 
     static Probe of(Set<Integer> instructions) {
@@ -25,7 +31,7 @@ record Probe(Set<Integer> instructions, Reason missing) {
         return new Probe(Set.of(), missing);
     }
 
-    /** The union of probes. If none has an instruction, the first that is executable says why. */
+    /** Returns the union of probes. If none has an instruction, returns the first that is not {@link #NO_CODE}. */
     static Probe any(Stream<Probe> probes) {
         Set<Integer> instructions = new HashSet<>();
         Probe first = NO_CODE;

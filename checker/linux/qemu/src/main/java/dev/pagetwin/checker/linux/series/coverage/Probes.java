@@ -9,11 +9,26 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Finds the instructions that stand for a unit of the patched kernel's source. */
+/**
+ * Chooses the {@link Probe} for a piece of the patched kernel's source: the instructions whose execution shows that the
+ * piece ran. The source is seen as a list of {@link Unit}s, each a statement, a declaration or a directive.
+ *
+ * <p>The line table gives most statements instructions of their own. For a unit without any, other code stands in:
+ *
+ * <ul>
+ *   <li>for a macro, variable or type, the code that uses it;
+ *   <li>for a function's signature, the function's body;
+ *   <li>for an {@code #if}, the code that it encloses;
+ *   <li>for a statement or a label, a neighbouring statement of the same block.
+ * </ul>
+ *
+ * <p>If nothing can stand in, the probe is empty and says why.
+ */
 final class Probes {
-    /** Bounds the search for the uses of a name. A use that is missed cannot make a line count as run. */
+    /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
     private static final int MAX_FILES = 60;
 
+    /** The longest chain of definitions that is followed, as when one macro is used only by another. */
     private static final int MAX_NESTING = 4;
 
     /** The index of the word that follows {@code # define NAME}. */
@@ -21,8 +36,11 @@ final class Probes {
 
     private final LineTable table;
     private final PatchedTree tree;
+    /** The {@code #if} arms of each file that has been looked at, by path. */
     private final Map<String, Conditionals> conditionals = new HashMap<>();
+    /** The cached results of {@link #uses}, by {@code PATH:NAME}. */
     private final Map<String, Probe> uses = new HashMap<>();
+    /** The number of calls of {@link #uses} that are in progress. */
     private int nesting;
 
     Probes(LineTable table, PatchedTree tree) {
@@ -30,62 +48,63 @@ final class Probes {
         this.tree = tree;
     }
 
-    /** The code of the units on a line. */
+    /** Returns the probe for a source line, which combines the probes of the units on it. Braces do not count. */
     Probe line(SourceFile file, int line) {
-        List<Integer> units = file.on(line, line)
-                .filter(i -> !file.units().get(i).is(Kind.OPEN, Kind.CLOSE)
-                        && !file.units().get(i).doesNothing())
-                .boxed()
-                .toList();
-        // An #ifdef may cover only a part of a statement or an initialiser.
-        if (conditionals(file).excludes(line)
-                && units.stream()
-                        .anyMatch(i -> file.units().get(i).is(Kind.STATEMENT, Kind.CONTROL, Kind.DEFINITION))) {
+        List<Integer> indexes = new ArrayList<>();
+        boolean hasCode = false;
+        for (int index : file.on(line, line).toArray()) {
+            Unit unit = file.units().get(index);
+            if (!unit.is(Kind.OPEN, Kind.CLOSE) && !unit.doesNothing()) {
+                indexes.add(index);
+                hasCode |= unit.is(Kind.STATEMENT, Kind.CONTROL, Kind.DEFINITION);
+            }
+        }
+        // An #ifdef may leave out this line while the rest of its statement or initialiser is compiled.
+        if (conditionals(file).excludes(line) && hasCode) {
             return conditionals(file).absence(line);
         }
-        return Probe.any(units.stream().map(i -> unit(file, i)));
+        return Probe.any(indexes.stream().map(index -> probeOfUnit(file, index)));
     }
 
-    /** A unit's own instructions or, if it has none, the code that stands in for it. */
-    private Probe unit(SourceFile file, int index) {
+    /** Returns the instructions of the unit at an index or, if it has none, the code that stands in for it. */
+    private Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
         List<Unit> function = file.function(index);
         if (unit.is(Kind.CONDITIONAL)) {
-            return conditional(file, unit);
+            return probeOfDirective(file, unit);
         }
         Probe own = ownCode(file.path(), unit.first(), unit.last());
         if (own.built() || unit.is(Kind.DECLARATION)) {
             return own;
         }
-        if (!function.isEmpty() && function.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE))) {
+        boolean inEmptyFunction = !function.isEmpty() && function.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
+        if (inEmptyFunction) {
             return Probe.NO_CODE;
         }
         if (conditionals(file).excludes(unit.first())) {
             return conditionals(file).absence(unit.first());
         }
         if (unit.is(Kind.DEFINITION)) {
-            return ambiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
+            return isAmbiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
         }
         if (unit.is(Kind.SIGNATURE)) {
             return entryProbe(file, function);
         }
+        // A label or a bare "else" runs when the unit after it does.
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
-        return neighbour(
-                file,
-                introducesNext && index + 1 < file.units().size() ? index + 1 : index,
-                unit.first(),
-                /* deletion= */ false);
+        int start = introducesNext && index + 1 < file.units().size() ? index + 1 : index;
+        return neighbour(file, start, unit.first(), /* deletion= */ false);
     }
 
-    /** A directive counts by the code that it lets in. */
-    private Probe conditional(SourceFile file, Unit unit) {
+    /** Returns the probe for {@code #if}, {@code #else} or the like: the code of the arms that it opens or closes. */
+    private Probe probeOfDirective(SourceFile file, Unit unit) {
         return Probe.any(conditionals(file).arms().stream()
                 .filter(arm -> arm.first() == unit.first() || arm.last() == unit.first())
                 .map(arm -> ownCode(file.path(), arm.first(), arm.last())));
     }
 
     /** Whether another definition of the same name may be the one that was compiled. */
-    private boolean ambiguous(SourceFile file, Unit unit) {
+    private boolean isAmbiguous(SourceFile file, Unit unit) {
         Conditionals arms = conditionals(file);
         return file.units().stream()
                 .anyMatch(other -> other.name().equals(unit.name())
@@ -93,13 +112,16 @@ final class Probes {
                         && !arms.builtWith(unit.first(), other.first()));
     }
 
-    /** The whole function that has this line. */
+    /** Returns the probe for the whole function that contains a line. */
     Probe function(SourceFile file, int line) {
         return Probe.any(
                 file.on(line, Integer.MAX_VALUE).limit(1).mapToObj(index -> entryProbe(file, file.function(index))));
     }
 
-    /** A function that was folded into its callers counts by them. */
+    /**
+     * Returns the instructions of a function, given as its units. A function of at most one statement may have been
+     * inlined without a trace; the code that calls it then stands in.
+     */
     private Probe entryProbe(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {
             return Probe.OPTIMISED;
@@ -111,13 +133,17 @@ final class Probes {
                 function.get(function.size() - 1).last());
         long statements =
                 function.stream().filter(unit -> unit.is(Kind.STATEMENT)).count();
-        if (!body.built() && statements <= 1 && !ambiguous(file, signature)) {
+        if (!body.built() && statements <= 1 && !isAmbiguous(file, signature)) {
             body = uses(file, signature);
         }
         return body.built() ? body : Probe.OPTIMISED;
     }
 
-    /** The code into which the compiler folded the label, jump or plain assignment on this line, if there is any. */
+    /**
+     * Returns the probe for a line that the compiler has folded, that is, merged into nearby code so that it has no
+     * instruction. This happens to goto labels, jumps and assignments without a call. The probe shows only that the
+     * line may have run. For any other line the result is {@link Probe#OPTIMISED}.
+     */
     Probe folded(SourceFile file, int line) {
         List<Unit> units = file.units();
         int index = file.on(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
@@ -129,25 +155,30 @@ final class Probes {
         return foldable ? conditionBefore(file, index, line) : Probe.OPTIMISED;
     }
 
-    /** The condition that guards a unit, if no other code lies between them. */
+    /**
+     * Walks back from the unit at an index to the condition that guards it, and returns that condition's instructions.
+     * Gives up with {@link Probe#OPTIMISED} if other code or a label lies between them.
+     */
     private Probe conditionBefore(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         Unit own = units.get(index);
-        boolean otherArm = false;
+        // Set once the walk has left an "else" branch. The earlier branches of its "if" are then skipped.
+        boolean inEarlierBranch = false;
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
-            Probe probe = witness(file, unit, line);
-            if (otherArm && unit.depth() >= own.depth()) {
+            Probe probe = standInCode(file, unit, line);
+            if (inEarlierBranch && unit.depth() >= own.depth()) {
                 continue;
             }
             if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
-                // A constant condition has no instruction, so it starts where a later statement does.
+                // The compiler removes a constant condition. The line table then maps it to the instructions of later
+                // statements, which prove nothing about it.
                 int end = file.function(i).stream().mapToInt(Unit::last).max().orElse(line);
                 boolean constant =
                         table.instructions(file.path(), unit.last() + 1, end).containsAll(probe.instructions());
                 return constant ? Probe.OPTIMISED : probe;
             }
-            otherArm |= unit.is(Kind.CONTROL) && unit.depth() < own.depth();
+            inEarlierBranch |= unit.is(Kind.CONTROL) && unit.depth() < own.depth();
             if (probe.built() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
                 break;
             }
@@ -155,7 +186,7 @@ final class Probes {
         return Probe.OPTIMISED;
     }
 
-    /** The code around the place just before a line. */
+    /** Returns the probe for code that was deleted just before a line: the remaining code next to that place. */
     Probe around(SourceFile file, int line) {
         if (conditionals(file).excludes(line)) {
             return conditionals(file).absence(line);
@@ -163,7 +194,8 @@ final class Probes {
         for (int i : file.on(line, Integer.MAX_VALUE).toArray()) {
             Unit unit = file.units().get(i);
             if (unit.first() < line) {
-                return unit(file, i);
+                // The deletion was in the middle of this unit.
+                return probeOfUnit(file, i);
             }
             if (unit.depth() > 0) {
                 return neighbour(file, emptiedBranch(file.units(), i), line, /* deletion= */ true);
@@ -176,8 +208,9 @@ final class Probes {
     }
 
     /**
-     * The index of the head of a branch with nothing left in it, which is compiled away as a whole. Otherwise
-     * {@code index}.
+     * Handles a deletion that leaves a branch empty, so that the compiler removes the branch with its condition.
+     *
+     * @return the index of that condition if the unit at {@code index} is in an empty branch; otherwise {@code index}
      */
     private static int emptiedBranch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
@@ -194,20 +227,28 @@ final class Probes {
         return emptied ? head : index;
     }
 
-    /** The nearest code of the same block with no label in between. A block never counts by the code outside it. */
+    /**
+     * Returns the nearest compiled statement of the same block, looking first forwards and then backwards. The search
+     * stops at a label and at the block's bounds, since code beyond them can run without this place.
+     *
+     * @param index the unit at which the search starts
+     * @param line the line for which the neighbour will stand in
+     * @param deletion whether that line was deleted; the backward search then goes on past a jump
+     */
     private Probe neighbour(SourceFile file, int index, int line, boolean deletion) {
-        Probe following = following(file, index, line);
-        return following.built() ? following : preceding(file, index, line, deletion);
+        Probe following = nextNeighbour(file, index, line);
+        return following.built() ? following : previousNeighbour(file, index, line, deletion);
     }
 
-    private Probe following(SourceFile file, int index, int line) {
+    /** The forward half of {@link #neighbour}. The unit at {@code index} is included. */
+    private Probe nextNeighbour(SourceFile file, int index, int line) {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
         for (Unit unit : units.subList(index, units.size())) {
             if (endsStraightLine(unit, depth) || unit.is(Kind.CLOSE) && unit.depth() == depth) {
                 break;
             }
-            Probe probe = witness(file, unit, line);
+            Probe probe = standInCode(file, unit, line);
             if (probe.built()) {
                 return probe;
             }
@@ -215,7 +256,8 @@ final class Probes {
         return Probe.OPTIMISED;
     }
 
-    private Probe preceding(SourceFile file, int index, int line, boolean deletion) {
+    /** The backward half of {@link #neighbour}. If it reaches the signature, the whole function stands in. */
+    private Probe previousNeighbour(SourceFile file, int index, int line, boolean deletion) {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
         for (int i = index - 1; i >= 0; i--) {
@@ -226,7 +268,7 @@ final class Probes {
             if (endsStraightLine(unit, depth) || !deletion && unit.jumps()) {
                 break;
             }
-            Probe probe = witness(file, unit, line);
+            Probe probe = standInCode(file, unit, line);
             if (unit.depth() == depth && probe.built()) {
                 return probe;
             }
@@ -239,8 +281,11 @@ final class Probes {
         return unit.is(Kind.LABEL, Kind.SIGNATURE) || unit.depth() > 0 && unit.depth() < depth;
     }
 
-    /** The code of a statement, if it is compiled only together with a line and so can stand in for it. */
-    private Probe witness(SourceFile file, Unit unit, int line) {
+    /**
+     * Returns the instructions of a statement or condition that is to stand in for a line. The result is
+     * {@link Probe#NO_CODE} for other units, and if an {@code #if} could leave out the line and keep the unit.
+     */
+    private Probe standInCode(SourceFile file, Unit unit, int line) {
         return unit.is(Kind.STATEMENT, Kind.CONTROL)
                         && !unit.doesNothing()
                         && conditionals(file).builtWith(line, unit.first())
@@ -248,19 +293,24 @@ final class Probes {
                 : Probe.NO_CODE;
     }
 
-    /** The code that names a definition, directly or through other definitions. */
+    /**
+     * Returns the probe for a macro, variable, type or function: the code that uses it, directly or through other
+     * definitions.
+     */
     Probe uses(SourceFile file, Unit definition) {
         String name = definition.name();
         String key = file.path() + ":" + name;
         if (name.isEmpty() || uses.containsKey(key) || nesting == MAX_NESTING) {
             return uses.getOrDefault(key, Probe.NO_CODE);
         }
+        // This placeholder ends the recursion if definitions refer to each other.
         uses.put(key, Probe.NO_CODE);
         nesting++;
         List<Probe> found = findUses(file, definition);
         nesting--;
         if (isMacroWithParameters(definition) && !name.equals("pr_fmt")) {
-            // Unlike an unused constant, an unused macro with parameters is untested code. Only printk uses pr_fmt.
+            // An unused constant is ignored, but an unused macro with parameters counts as untested code. pr_fmt is an
+            // exception, because files define it for the printk macros and never name it again.
             found.add(Probe.OPTIMISED);
         }
         Probe probe = Probe.any(found.stream());
@@ -268,6 +318,7 @@ final class Probes {
         return probe;
     }
 
+    /** Returns a probe for each unit that uses a definition of the file {@code home}. */
     private List<Probe> findUses(SourceFile home, Unit definition) {
         String name = definition.name();
         List<String> words = definition.words();
@@ -282,8 +333,8 @@ final class Probes {
                 continue;
             }
             for (int i = 0; i < user.units().size(); i++) {
-                if (names(user.units().get(i), name)) {
-                    found.add(unit(user, i));
+                if (refersTo(user.units().get(i), name)) {
+                    found.add(probeOfUnit(user, i));
                 }
             }
         }
@@ -294,14 +345,15 @@ final class Probes {
         return definition.words().contains("define") && definition.words().indexOf("(") == AFTER_MACRO_NAME;
     }
 
-    private static boolean names(Unit unit, String name) {
+    /** Whether a unit refers to a name. Defining it, a field of that name and an include guard do not count. */
+    private static boolean refersTo(Unit unit, String name) {
         int at = unit.words().indexOf(name);
         return at >= 0
                 && !unit.name().equals(name)
                 && (at == 0 || !unit.words().get(at - 1).matches("\\.|->|ifndef"));
     }
 
-    /** All code of the files that match. */
+    /** Returns all instructions of the files whose paths match, or {@link Probe#FILE} if none was compiled. */
     Probe files(Predicate<String> paths) {
         return tree.inputs().stream().noneMatch(paths)
                 ? Probe.FILE
@@ -313,6 +365,7 @@ final class Probes {
         return tree.inputs().contains(file.path()) && !conditionals(file).excludes(line);
     }
 
+    /** Returns the instructions that the line table lists for a range of lines. */
     private Probe ownCode(String path, int first, int last) {
         return Probe.of(table.instructions(path, first, last));
     }

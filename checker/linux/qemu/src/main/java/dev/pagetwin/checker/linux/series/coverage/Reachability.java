@@ -14,23 +14,36 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Shows that the guest cannot run some code: every chain of its callers ends in a function that nothing refers to, or
- * in a system call or file that the guest never uses. In any doubt the code is reachable, as is a function in a table
- * of operations that reachable code hands out.
+ * Finds changed code that the guest can never run, whatever the test. {@link PatchCoverage} exempts such code from the
+ * required coverage.
+ *
+ * <p>The search goes from the code to its callers, and on to theirs. Direct calls are read from the binary
+ * ({@link References}). Where a function's address is taken, or it has no instructions, the search follows its name
+ * through the source. The code is unreachable if every chain has a dead end:
+ *
+ * <ul>
+ *   <li>a function that nothing refers to, or
+ *   <li>a system call, or the handler of a file in sysfs, procfs or the like, that the guest never uses.
+ * </ul>
+ *
+ * <p>In any doubt the code counts as reachable. For example, a function in a table of operations is reachable as soon
+ * as reachable code names the table.
  */
 final class Reachability {
-    /** A name that more files mention is taken to be in use. */
+    /** A name that occurs in this many files is assumed to be in use, without further search. */
     private static final int MAX_FILES = 12;
 
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;
     private final BitSet executed;
+    /** Tells whether the run uses a file or kernel parameter, besides those that the executor opens. */
     private final Predicate<KnobDeclaration> opened;
+    /** The cached answers for functions, by their first lines. */
     private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
     private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
 
-    /** {@code opened} tells the files and parameters that the run uses besides those of the executor. */
+    /** Prepares searches for a run in which the instructions {@code executed} ran. */
     Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> opened) {
         this.tree = tree;
         this.table = table;
@@ -43,7 +56,7 @@ final class Reachability {
     Optional<Reason> whyUnreachable(SourceFunction function) {
         return byFunction.computeIfAbsent(new SourceLine(function.path(), function.first()), start -> {
             CallerSearch search = new CallerSearch();
-            return search.reaches(function) ? Optional.<Reason>empty() : search.deadEnds();
+            return search.reaches(function) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
 
@@ -51,31 +64,42 @@ final class Reachability {
     Optional<Reason> whyUnreachable(Set<Integer> instructions) {
         return byInstructions.computeIfAbsent(instructions, code -> {
             CallerSearch search = new CallerSearch();
-            return search.reaches(code) ? Optional.<Reason>empty() : search.deadEnds();
+            return search.reaches(code) ? Optional.<Reason>empty() : search.reasonFromDeadEnds();
         });
     }
 
-    /** One search from callee to caller, and its dead ends. */
+    /**
+     * One search from callee to caller. Its methods return true as soon as they find a way for the guest to run the
+     * code, and note each dead end on the way.
+     */
     private final class CallerSearch {
         private final Set<References.Node> seenFunctions = new HashSet<>();
         private final Set<String> seenNames = new HashSet<>();
+        /** The dead ends at functions that nothing refers to. */
         private final List<String> uncalled = new ArrayList<>();
+        /** The system calls and files at which chains have ended. */
         private final List<String> interfaces = new ArrayList<>();
 
-        Optional<Reason> deadEnds() {
+        /** Returns the reason to report after a search that found no way in. */
+        Optional<Reason> reasonFromDeadEnds() {
             if (!interfaces.isEmpty()) {
                 return Optional.of(Reason.of(Reason.Kind.UNUSED_INTERFACE, interfaces));
             }
             return uncalled.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalled));
         }
 
+        /** Whether the guest may run a function. One without instructions is followed by its name. */
         boolean reaches(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
-                    ? used(function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
+                    ? reachesByName(function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
                     : reaches(code);
         }
 
+        /**
+         * Whether the guest may run one of these instructions. Collects their functions and all direct and indirect
+         * callers, and checks whether one of those ran or is an entry point.
+         */
         boolean reaches(Set<Integer> instructions) {
             if (instructions.stream().anyMatch(executed::get)) {
                 return true;
@@ -104,14 +128,16 @@ final class Reachability {
             }
         }
 
-        /** Whether the guest may enter a function other than by a direct call. */
+        /**
+         * Whether the guest may enter a function other than by a direct call: as a system call, or through a pointer.
+         */
         private boolean isEntry(References.Node node) {
             if (!node.systemCalls.isEmpty()) {
                 interfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
                 return node.systemCalls.stream().anyMatch(ExecutorSource::makes);
             }
             Set<String> paths = table.paths(node.first, node.end);
-            // Assembly is also entered by exceptions, and by running on into it.
+            // Exceptions enter assembly, and execution can fall through into it from the code above.
             if (paths.isEmpty() || paths.stream().anyMatch(path -> path.endsWith(".S"))) {
                 return true;
             }
@@ -121,28 +147,33 @@ final class Reachability {
                 }
                 return false;
             }
+            // The address is taken, so the source must show who gets the pointer.
             return paths.stream()
                     .filter(tree.inputs()::contains)
                     .flatMap(path -> tree.file(path).functions().stream())
                     .filter(function -> function.name().equals(node.name))
                     .findFirst()
                     .map(function ->
-                            used(node.name, tree.file(function.path()), function.local(), /* referenced= */ true))
+                            reachesByName(node.name, tree.file(function.path()), function.local(), /* referenced= */ true))
                     .orElse(true);
         }
 
         /**
-         * Follows a function, table or macro to the source that names it.
+         * Whether the guest may reach a place in the source that names a function, a table or a macro.
          *
-         * @param referenced whether something may refer to it. If no source does, a macro has made up the name.
+         * @param home the file that defines the name
+         * @param local whether the name is static, so that only {@code home} can use it
+         * @param referenced whether something is expected to refer to the name. If the source then shows no use, a
+         *     macro may have pasted the name together, so it counts as reachable.
          */
-        private boolean used(String name, SourceFile home, boolean local, boolean referenced) {
+        private boolean reachesByName(String name, SourceFile home, boolean local, boolean referenced) {
             if (!seenNames.add(home.path() + ":" + name)) {
                 return false;
             }
             List<SourceFile> files = local ? List.of(home) : tree.mentioning(name, MAX_FILES);
-            boolean named = false;
+            boolean foundUse = false;
             for (SourceFile file : files) {
+                // The files of sysfs, procfs and the like for which the name is a handler.
                 List<KnobDeclaration> handled = KnobDeclaration.in(file).stream()
                         .filter(declaration -> declaration.isNamedFile() && declaration.names(name))
                         .toList();
@@ -151,15 +182,17 @@ final class Reachability {
                 if (handled.stream().anyMatch(this::isOpened) || users.stream().anyMatch(unit -> reaches(file, unit))) {
                     return true;
                 }
-                named |= !handled.isEmpty() || !users.isEmpty();
+                foundUse |= !handled.isEmpty() || !users.isEmpty();
             }
-            if (!named) {
+            if (!foundUse) {
                 uncalled.add(name + "()");
             }
-            return files.size() == MAX_FILES || referenced && !named;
+            boolean searchWasCutShort = files.size() == MAX_FILES;
+            boolean hasHiddenUse = referenced && !foundUse;
+            return searchWasCutShort || hasHiddenUse;
         }
 
-        /** The compiled units that use a name, apart from some declarations. */
+        /** Returns the compiled units of a file that use a name, except those of the given declarations. */
         private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
             return file.units().stream()
                     .filter(unit -> uses(unit, name))
@@ -174,15 +207,21 @@ final class Reachability {
             return opened.test(file) || ExecutorSource.opens(file.name());
         }
 
+        /**
+         * Whether the guest may reach a unit that uses a name: through its function, or else through what it defines.
+         */
         private boolean reaches(SourceFile file, Unit user) {
             boolean local = file.path().endsWith(".c") && user.words().contains("static");
             return file.functionAt(user.first())
                     .map(this::reaches)
-                    .orElseGet(() -> user.name().isEmpty() || used(user.name(), file, local, /* referenced= */ true));
+                    .orElseGet(() -> user.name().isEmpty() || reachesByName(user.name(), file, local, /* referenced= */ true));
         }
     }
 
-    /** Whether a unit mentions a name, other than to declare or define it. */
+    /**
+     * Whether a unit uses a name, and does not merely declare, define or test it with {@code #if}. In a declaration,
+     * only a name after a parenthesis is a use, as in {@code module_init(name)}.
+     */
     static boolean uses(Unit unit, String name) {
         int at = unit.words().indexOf(name);
         return at >= 0

@@ -14,8 +14,11 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The callers of each function of a built kernel, and the functions whose address is taken. Macros hide nothing from
- * this.
+ * The call graph of a built kernel, for {@link Reachability}. For each function it knows the direct callers, the system
+ * calls that it implements, and whether its address is taken.
+ *
+ * <p>The graph is decoded from the Image and its symbols, not from the source, so it also has the calls that macros
+ * make. An address counts as taken if the Image stores it as a pointer, or if another function computes it.
  */
 final class References {
 
@@ -31,6 +34,7 @@ final class References {
         /** The function's numbers in the table of system calls. */
         final Set<Integer> systemCalls = new HashSet<>();
 
+        /** Whether the function may be called through a pointer. */
         boolean addressTaken;
 
         private Node(String symbol, long start, long next) {
@@ -40,10 +44,11 @@ final class References {
         }
     }
 
+    /** The functions by their start addresses. */
     private final NavigableMap<Long, Node> functions = new TreeMap<>();
 
     /** The address of the start of the Image. */
-    private long text;
+    private long imageStart;
 
     private References() {}
 
@@ -65,20 +70,21 @@ final class References {
             symbols.merge(
                     symbol.address(), symbol, (earlier, later) -> later.name().startsWith("_") ? earlier : later);
             if (symbol.name().equals(ElfSymbol.IMAGE_START)) {
-                references.text = symbol.address();
+                references.imageStart = symbol.address();
             }
         }
-        if (references.text != 0) {
+        if (references.imageStart != 0) {
             references.read(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
         }
         return references;
     }
 
+    /** Makes a node for each code symbol in the Image, and then finds the references to them. */
     private void read(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         symbols.forEach((start, symbol) -> {
             Long next = symbols.higherKey(start);
-            long end = Math.min(text + image.limit(), next == null ? Long.MAX_VALUE : next);
-            if (symbol.isCode() && text <= start && start < end) {
+            long end = Math.min(imageStart + image.limit(), next == null ? Long.MAX_VALUE : next);
+            if (symbol.isCode() && imageStart <= start && start < end) {
                 functions.put(start, new Node(symbol.name(), start, end));
             }
         });
@@ -86,16 +92,16 @@ final class References {
         findPointers(symbols, image);
     }
 
-    /** Notes each function whose address is stored in the Image. */
+    /** Notes each function whose address is stored in the Image: in the table of system calls, or elsewhere. */
     private void findPointers(NavigableMap<Long, ElfSymbol> symbols, ByteBuffer image) {
         for (int offset = 0; offset + Long.BYTES <= image.limit(); offset += Long.BYTES) {
             Node target = functions.get(image.getLong(offset));
             if (target == null) {
                 continue;
             }
-            Map.Entry<Long, ElfSymbol> table = symbols.floorEntry(text + offset);
+            Map.Entry<Long, ElfSymbol> table = symbols.floorEntry(imageStart + offset);
             if (table != null && table.getValue().name().equals("sys_call_table")) {
-                target.systemCalls.add((int) (text + offset - table.getKey()) / Long.BYTES);
+                target.systemCalls.add((int) (imageStart + offset - table.getKey()) / Long.BYTES);
             } else {
                 target.addressTaken = true;
             }
@@ -109,7 +115,7 @@ final class References {
         for (long pc = start;
                 pc < start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
                 pc += A64.INSTRUCTION_BYTES) {
-            int word = image.getInt((int) (pc - text));
+            int word = image.getInt((int) (pc - imageStart));
             if (A64.isDirectBranch(word)) {
                 Node callee =
                         at(Trace.instruction(pc) + A64.branchDistance(word)).orElse(null);
@@ -124,7 +130,8 @@ final class References {
                 offsets.add(A64.addImmediate(word));
             }
         }
-        // Pairing each ADRP with each ADD spares following registers, and errs towards reachable.
+        // Code computes an address as a page (ADRP) plus an offset (ADD). We do not track registers, and try every
+        // pair. A false pair can only make a function seem reachable.
         pages.forEach(page -> offsets.forEach(offset -> noteAddressTaken(page + offset, function)));
     }
 
@@ -137,7 +144,7 @@ final class References {
 
     /** The function that has an instruction. */
     Optional<Node> at(int instruction) {
-        long address = text + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(text));
+        long address = imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
         Map.Entry<Long, Node> entry = functions.floorEntry(address);
         return entry == null || instruction >= entry.getValue().end ? Optional.empty() : Optional.of(entry.getValue());
     }

@@ -14,23 +14,37 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Finds the lines that count in the hunks of one C or assembly file. */
+/**
+ * Decides which lines of a changed C or assembly file count for coverage, and gives each its {@link Probe}: the
+ * instructions that show that it ran. A line with its probe is a {@link Site}.
+ *
+ * <ul>
+ *   <li>A hunk does not count if it changes only comments, layout or the name of a static function, or if it only adds
+ *       braces, labels or variables for another hunk.
+ *   <li>In a hunk that adds code, the added lines count.
+ *   <li>A hunk that only deletes code has one site, whose probe is the remaining code around the deletion.
+ * </ul>
+ */
 final class SourceHunks {
-    /** The lines of one definition count once for each reason that they are absent for. */
+    /**
+     * Identifies the lines of a macro or table that count as one: those of one definition that are built, or that are
+     * left out for the same kind of reason.
+     */
     private record Definition(int firstLine, Reason.Kind missing) {}
 
     private final Series.FileChange change;
     private final Probes probes;
     private final SourceFile before;
     private final SourceFile after;
-    private final boolean built;
+    /** Whether the file is compiled into this kernel. */
+    private final boolean fileIsBuilt;
 
     SourceHunks(Series.FileChange change, PatchedTree tree, Probes probes) {
         this.change = change;
         this.probes = probes;
         this.before = tree.before(change.path());
         this.after = tree.file(change.path());
-        this.built = tree.inputs().contains(change.path());
+        this.fileIsBuilt = tree.inputs().contains(change.path());
     }
 
     /** False if only comments and white space differ. */
@@ -61,7 +75,10 @@ final class SourceHunks {
         return renames;
     }
 
-    /** Compares up to the next hunk, since a hunk that opens or closes a comment also changes those lines. */
+    /**
+     * Whether the hunk at an index changes any token, apart from renamed functions. The comparison runs up to the next
+     * hunk, since a hunk that opens or closes a comment also changes the meaning of the lines after it.
+     */
     private boolean changesWords(int index, Map<String, String> renames) {
         List<Series.Hunk> hunks = change.hunks();
         boolean isLast = index + 1 == hunks.size();
@@ -90,10 +107,12 @@ final class SourceHunks {
         return false;
     }
 
+    /** Whether both sides of a hunk have only braces, labels, directives and declarations. */
     private boolean isStructural(Series.Hunk hunk) {
         return before.structural(hunk.oldFirst(), hunk.oldLast()) && after.structural(hunk.newFirst(), hunk.newLast());
     }
 
+    /** Returns the sites of a hunk that counts: its added lines, or else the code around what it deletes. */
     private HunkProbes probesOf(Series.Hunk hunk) {
         List<Site> sites = addedSites(hunk);
         if (sites.stream().anyMatch(site -> site.probe().built())) {
@@ -103,31 +122,37 @@ final class SourceHunks {
         if (!sites.isEmpty()) {
             return new HunkProbes(change, hunk, sites, /* deletion= */ false);
         }
-        Site around = site(hunk.newFirst(), built ? aroundDeletion(hunk) : Probe.FILE);
+        Site around = site(hunk.newFirst(), fileIsBuilt ? aroundDeletion(hunk) : Probe.FILE);
         return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
     }
 
+    /** Whether an added line has the same tokens as one that the hunk deletes. */
     private boolean onlyIndented(Series.Hunk hunk, int line) {
         List<String> words = after.words(line, line);
         return IntStream.rangeClosed(hunk.oldFirst(), hunk.oldLast())
                 .anyMatch(oldLine -> before.words(oldLine, oldLine).equals(words));
     }
 
-    /** Braces, labels and the further lines of a table would pad the count, so they count only if nothing else does. */
+    /**
+     * Returns the added lines that count. A definition of several lines counts once. Braces, labels and the like would
+     * inflate the count, so they count only in a hunk that adds nothing else.
+     */
     private List<Site> addedSites(Series.Hunk hunk) {
         List<Site> code = new ArrayList<>();
         List<Site> structure = new ArrayList<>();
         Set<Definition> definitions = new HashSet<>();
         for (int line : linesWithTokens(hunk)) {
             List<Unit> units = after.on(line, line).mapToObj(after.units()::get).toList();
-            Probe probe = built ? probes.line(after, line) : Probe.FILE;
+            Probe probe = fileIsBuilt ? probes.line(after, line) : Probe.FILE;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
-            if (inDefinition
-                    && !definitions.add(
-                            new Definition(units.get(0).first(), probe.missing().kind()))) {
-                continue;
+            if (inDefinition) {
+                Definition definition = new Definition(units.get(0).first(), probe.missing().kind());
+                boolean alreadyCounted = !definitions.add(definition);
+                if (alreadyCounted) {
+                    continue;
+                }
             }
-            if (probe.equals(Probe.NO_CODE) || probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line)) {
+            if (probe.equals(Probe.NO_CODE) || (probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line))) {
                 continue;
             }
             if (units.stream().allMatch(Unit::structural)) {
@@ -147,11 +172,16 @@ final class SourceHunks {
                 .toArray();
     }
 
+    /** Whether a line has only labels, which the compiler has merged into the code around them. */
     private boolean isFoldedLabel(List<Unit> units, int line) {
         return units.stream().allMatch(unit -> unit.is(Unit.Kind.LABEL))
                 && probes.folded(after, line).built();
     }
 
+    /**
+     * Pairs a line with its probe. If the compiler left no instruction for the line, its guarding condition may stand
+     * in; the site is then marked as folded.
+     */
     private Site site(int line, Probe probe) {
         Probe condition = probe.equals(Probe.OPTIMISED) ? probes.folded(after, line) : Probe.NO_CODE;
         return condition.built()
@@ -160,7 +190,8 @@ final class SourceHunks {
     }
 
     /**
-     * The line before a deletion, unless that is the condition of its block, which runs whether or not the block does.
+     * Returns the line at which a deletion is reported. That is the line before it, unless that line is a condition: a
+     * condition runs even if its block does not, so the line after the deletion is used.
      */
     private int deletionLine(Series.Hunk hunk) {
         int previous = Math.max(1, hunk.newStart());
@@ -169,6 +200,7 @@ final class SourceHunks {
         return opensBlock ? hunk.newFirst() : previous;
     }
 
+    /** Returns the probe for a hunk that only deletes: the code next to it, or the uses of what it defined. */
     private Probe aroundDeletion(Series.Hunk hunk) {
         List<Unit> deleted = before.on(hunk.oldFirst(), hunk.oldLast())
                 .mapToObj(before.units()::get)

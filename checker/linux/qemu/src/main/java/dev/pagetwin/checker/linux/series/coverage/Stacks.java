@@ -24,16 +24,32 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the source of instructions, and adds file and line to the frames of a kernel's report, such as {@code
- * unuse_pte+0x1c/0x2a0}. Instructions are numbered as by {@link Trace#instruction}.
+ * Translates addresses in a built kernel to source lines, with nm and addr2line.
+ *
+ * <p>{@link #withLines} adds file and line to the stack frames of a kernel's report, such as
+ * {@code unuse_pte+0x1c/0x2a0}. The other methods look up instructions for coverage; these are numbered as by
+ * {@link Trace#instruction}.
+ *
+ * <p>Because of inlining, one address has a chain of sources: the line of the innermost inlined function, then the line
+ * that calls it, and so on out to the function that owns the address.
  */
 public final class Stacks {
+    /**
+     * A line with a stack frame, such as {@code [ 1.5] pc : unuse_pte+0x1c/0x2a0 (P)}. The prefix is the timestamp and
+     * the register. The frame is {@code SYMBOL+OFFSET/SIZE}. All but the symbol and the offset is optional.
+     */
     private static final Pattern FRAME = Pattern.compile("(?m)^(?<prefix>(?:\\[[^]\n]*])? *(?:(?<register>pc|lr) : )?)"
             + "(?<frame>(?<symbol>[A-Za-z_][\\w.]*)\\+0x(?<offset>\\p{XDigit}{1,8})"
             + "(?:/0x(?<size>\\p{XDigit}{1,8}))?)(?: \\(\\w+\\))?$");
+    /** The program counter in a register dump. The group is its frame. */
     private static final Pattern PC = Pattern.compile("pc : (\\S+)");
+    /**
+     * A row of addr2line: {@code 0xADDRESS: FUNCTION at FILE:LINE}, or {@code (inlined by) FUNCTION at FILE:LINE} for
+     * each further source of the same address.
+     */
     private static final Pattern ADDR2LINE_ROW = Pattern.compile(
             "(?m)^(?:0x(?<address>\\p{XDigit}+):| \\(inlined by\\)) (?<function>\\S+) at (?<file>\\S+):(?<line>\\d+|\\?)");
+    /** The C files of memory management and of file systems. */
     private static final Pattern MM_FILE = Pattern.compile("(mm/|fs/|kernel/fork|arch/arm64/(mm/|kernel/mte)).*\\.c");
 
     /** A function. Its {@code size} reaches to the next symbol, as in kallsyms. */
@@ -43,10 +59,12 @@ public final class Stacks {
         }
     }
 
+    /** One link in an address's chain of sources: a line, and the function that it is in. */
     private record Source(String function, SourceLine line) {}
 
     private final Build build;
     private final Toolchain tools;
+    /** The cache of {@link #symbols()}; empty until its first call. */
     private final Map<String, List<Symbol>> symbols = new HashMap<>();
 
     /** {@code build} is the kernel that printed the reports. */
@@ -91,15 +109,17 @@ public final class Stacks {
             List<Symbol> candidates = candidates(frame);
             if (candidates.size() == 1) {
                 long address = candidates.get(0).address + hex(frame, "offset");
+                // arm64 marks the program counter of an exception with (P).
                 boolean exact = programCounters.contains(group(frame, "frame"))
                         || frame.group().endsWith(" (P)");
-                // Any other frame is a return address, which may belong to the line after the call.
+                // Any other frame is a return address. Step back to the call, which may be on an earlier line.
                 addresses.put(frame.start(), exact ? address : address - A64.INSTRUCTION_BYTES);
             }
         }
         return addresses;
     }
 
+    /** Returns the functions that a frame may be in. The size tells static functions of one name apart. */
     private List<Symbol> candidates(Matcher frame) {
         List<Symbol> named = symbols().getOrDefault(group(frame, "symbol"), List.of());
         if (named.size() < 2 || frame.group("size") == null) {
@@ -110,6 +130,10 @@ public final class Stacks {
                 .toList();
     }
 
+    /**
+     * Returns a frame with its file and line. Above it goes one line for each inlined function, unless the frame is the
+     * value of a register.
+     */
     private static String annotate(Matcher frame, List<Source> inlined) {
         StringBuilder text = new StringBuilder();
         if (frame.group("register") == null) {
@@ -121,8 +145,9 @@ public final class Stacks {
     }
 
     /**
-     * The conditional branches of the functions that have one of some instructions, each with its line and those where
-     * it was inlined.
+     * Finds all conditional branches in the functions that contain one of these instructions.
+     *
+     * @return the chain of source lines of each branch, innermost first, by the branch's instruction number
      */
     Map<Integer, List<SourceLine>> branchesNear(BitSet instructions) {
         ByteBuffer image = ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN);
@@ -130,26 +155,34 @@ public final class Stacks {
         List<Long> branches = new ArrayList<>();
         for (Symbol function : functions()) {
             boolean inImage = function.address - imageStart >= 0 && function.end() - imageStart <= image.limit();
-            if (!inImage
-                    || instructions
-                            .get(Trace.instruction(function.address), Trace.instruction(function.end()))
-                            .isEmpty()) {
-                continue;
-            }
-            for (long pc = function.address;
-                    pc + A64.INSTRUCTION_BYTES <= function.end();
-                    pc += A64.INSTRUCTION_BYTES) {
-                if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
-                    branches.add(pc);
-                }
+            if (inImage && containsAny(function, instructions)) {
+                branches.addAll(conditionalBranches(function, image, imageStart));
             }
         }
         Map<Integer, List<SourceLine>> lines = new HashMap<>();
-        sources(branches)
-                .forEach((address, inlined) -> lines.put(
-                        Trace.instruction(address),
-                        inlined.stream().map(Source::line).toList()));
+        for (Map.Entry<Long, List<Source>> branch : sources(branches).entrySet()) {
+            List<SourceLine> chain = branch.getValue().stream().map(Source::line).toList();
+            lines.put(Trace.instruction(branch.getKey()), chain);
+        }
         return lines;
+    }
+
+    private static boolean containsAny(Symbol function, BitSet instructions) {
+        int first = Trace.instruction(function.address);
+        int end = Trace.instruction(function.end());
+        return !instructions.get(first, end).isEmpty();
+    }
+
+    /** Decodes a function from the Image, and returns the addresses of its conditional branches. */
+    private static List<Long> conditionalBranches(Symbol function, ByteBuffer image, long imageStart) {
+        List<Long> branches = new ArrayList<>();
+        long lastAddress = function.end() - A64.INSTRUCTION_BYTES;
+        for (long pc = function.address; pc <= lastAddress; pc += A64.INSTRUCTION_BYTES) {
+            if (A64.isConditionalBranch(image.getInt((int) (pc - imageStart)))) {
+                branches.add(pc);
+            }
+        }
+        return branches;
     }
 
     /**
@@ -189,10 +222,11 @@ public final class Stacks {
     }
 
     /**
-     * Finds where the code of inlined calls starts or resumes.
+     * Finds where the code of each inlined call starts or resumes. {@link LineDump} needs this for clang, whose line
+     * table has no row for the line of such a call.
      *
      * @param statements the addresses at which statements start
-     * @return some of those addresses, by the line of the call
+     * @return for the line of each call, the statements that are in the call while the statement before them is not
      * @throws SetupException if addr2line fails
      */
     Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
@@ -200,6 +234,7 @@ public final class Stacks {
         Map<SourceLine, List<Long>> starts = new HashMap<>();
         List<Source> previousCalls = List.of();
         for (long address : statements) {
+            // The first source is the statement's own line. The others are the calls through which it was inlined.
             List<Source> calls =
                     sources.getOrDefault(address, List.of()).stream().skip(1).toList();
             for (Source call : calls) {
@@ -250,19 +285,20 @@ public final class Stacks {
 
     /** For each address, the function that has it and the functions that this is inlined into, innermost first. */
     private Map<Long, List<Source>> sources(Collection<Long> addresses) {
-        List<String> words =
+        List<String> hexAddresses =
                 addresses.stream().distinct().map(Long::toHexString).toList();
         Map<Long, List<Source>> sources = new HashMap<>();
-        if (!words.isEmpty()) {
-            // The sandbox takes at most 9,000 arguments.
+        if (!hexAddresses.isEmpty()) {
+            // The addresses go into a file, because the sandbox takes at most 9,000 arguments.
             Directories.withTemporary(build.directory(), scratch -> {
-                Path list = Files.write(scratch.resolve("addresses"), words);
+                Path list = Files.write(scratch.resolve("addresses"), hexAddresses);
                 parseSources(run("addr2line", List.of("@" + list, "-a", "-f", "-i", "-p", "-e")), sources);
             });
         }
         return sources;
     }
 
+    /** Adds the rows of addr2line's output to {@code sources}. A row without a line number is skipped. */
     private void parseSources(String output, Map<Long, List<Source>> sources) {
         long address = 0;
         Matcher row = ADDR2LINE_ROW.matcher(output);

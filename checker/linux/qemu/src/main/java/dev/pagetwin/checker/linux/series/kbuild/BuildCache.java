@@ -24,7 +24,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The built kernels and their workspaces, in {@code builds} below the cache directory. */
+/**
+ * The cache of built kernels and their workspaces, in {@code builds} below the cache directory. An <em>entry</em> is a
+ * directory {@code builds/KIND/NAME}. Several processes may use the cache at once:
+ *
+ * <ul>
+ *   <li>Whoever uses an entry holds a lease on it ({@link Leases}) until {@link #close}, so that it is not evicted.
+ *   <li>Only one build at a time may change a workspace; see {@link #tryLocked}.
+ *   <li>Entries are published and deleted by renaming, so that an interruption leaves none half done.
+ * </ul>
+ *
+ * <p>{@link #trim} evicts the least recently used entries when the cache is over its limit.
+ */
 public final class BuildCache implements Closeable {
     /** The environment variable that limits the size of {@link #root}. */
     static final String LIMIT = "PAGETWIN_CACHE_GB";
@@ -32,29 +43,37 @@ public final class BuildCache implements Closeable {
     /** Room for three workspaces and some dozens of kernels. */
     private static final String DEFAULT_GB = "10";
 
+    /** The file in a workspace that remembers its size. */
     private static final String SIZE = "size";
 
     /**
      * The lock files that this process holds. Closing any channel to a file drops the process's lock on it, so threads
      * must exclude each other first.
      */
-    private static final Set<Path> LOCKED = ConcurrentHashMap.newKeySet();
+    private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
     private final Path root;
 
+    /** The leases on the entries that this instance has used. */
     private final Map<Path, FileLock> leases = new HashMap<>();
 
-    /** The directories whose subdirectories can be evicted. */
+    /** The kinds of entry. Each has a directory of its name, in lower case. */
     public enum Kind {
+        /** One {@link Workspace} for each release of Linux. */
         WORKSPACES,
+        /** One {@link Build} for each cache key. */
         KERNELS,
+        /** The digests of each tree's files; see {@link Snapshot}. */
         INDEXES,
+        /** Other cached results, such as those of compile tests. */
         RESULTS,
+        /** The output of failed builds. */
         LOGS,
+        /** Temporary directories, and those that are being deleted. */
         TRASH
     }
 
-    /** A kernel or a workspace. */
+    /** A kernel or a workspace, as it is listed for the user. */
     public record Entry(Path directory, String description, long bytes) {}
 
     /**
@@ -98,7 +117,12 @@ public final class BuildCache implements Closeable {
                 .toList();
     }
 
-    /** The directory of an entry, which need not exist yet. No process evicts it before {@link #close}. */
+    /**
+     * Returns the directory of an entry, which need not exist yet, and marks it as just used. No process evicts it
+     * before {@link #close}.
+     *
+     * @throws IOException if the lease cannot be taken
+     */
     public Path use(Kind kind, String name) throws IOException {
         Path entry = directory(kind).resolve(name);
         if (!leases.containsKey(entry)) {
@@ -108,7 +132,11 @@ public final class BuildCache implements Closeable {
         return entry;
     }
 
-    /** Returns the file for a small cached result, and protects it as {@link #use} does. */
+    /**
+     * Returns the file for a small cached result, and protects it as {@link #use} does.
+     *
+     * @throws IOException if the lease cannot be taken
+     */
     public Path result(String key) throws IOException {
         return use(Kind.RESULTS, key).resolve("result");
     }
@@ -131,7 +159,7 @@ public final class BuildCache implements Closeable {
         record Aged(Path entry, long time, long bytes) {}
         List<Aged> byAge = new ArrayList<>();
         for (Path entry : entries(Kind.values())) {
-            byAge.add(new Aged(entry, entry.toFile().lastModified(), measure(entry)));
+            byAge.add(new Aged(entry, entry.toFile().lastModified(), sizeOf(entry)));
         }
         byAge.sort(Comparator.comparingLong(Aged::time));
         long total = byAge.stream().mapToLong(Aged::bytes).sum();
@@ -146,20 +174,20 @@ public final class BuildCache implements Closeable {
      * Returns an entry's size in bytes. A workspace has too many files to count in each run, so its size is remembered
      * until {@link #resized}.
      */
-    private long measure(Path entry) throws IOException {
-        Path memo = entry.resolve(SIZE);
-        if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(memo)) {
+    private long sizeOf(Path entry) throws IOException {
+        Path sizeFile = entry.resolve(SIZE);
+        if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(sizeFile)) {
             tryLocked(entry, locked -> {
                 FileTime lastUse = Files.getLastModifiedTime(entry);
-                StateFiles.write(memo, Long.toString(Directories.size(entry)));
+                StateFiles.write(sizeFile, Long.toString(Directories.size(entry)));
                 Files.setLastModifiedTime(entry, lastUse);
             });
         }
-        String known = StateFiles.read(memo);
+        String known = StateFiles.read(sizeFile);
         return known.matches("\\d{1,18}") ? Long.parseLong(known) : Directories.size(entry);
     }
 
-    /** Forgets a workspace's size. The caller holds the workspace's lock. */
+    /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
     void resized(Path workspace) throws IOException {
         Files.deleteIfExists(workspace.resolve(SIZE));
     }
@@ -217,7 +245,8 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Fills a directory, and then puts it in an entry's place. What an interruption leaves is trash, which is evicted.
+     * Lets {@code work} fill a temporary directory, and then renames that to the entry. An interruption leaves only a
+     * directory in the trash, which is evicted later.
      */
     void publish(Path entry, Directories.Work work) throws IOException {
         Path staged = Files.createDirectories(use(Kind.TRASH, UUID.randomUUID().toString()));
@@ -231,7 +260,9 @@ public final class BuildCache implements Closeable {
         }
     }
 
-    /** Deletes a directory after moving it to the trash, so that an interruption leaves nothing half deleted in use. */
+    /**
+     * Deletes a directory. It is moved to the trash first, so that an interruption cannot leave half of it in place.
+     */
     void discard(Path directory) throws IOException {
         if (Files.exists(directory)) {
             Files.createDirectories(directory(Kind.TRASH));
@@ -243,7 +274,7 @@ public final class BuildCache implements Closeable {
     /** Does the work under the workspace's lock, or returns false if someone else holds it. */
     boolean tryLocked(Path workspace, Directories.Work work) throws IOException {
         Path file = Files.createDirectories(root.resolve("locks")).resolve(Directories.name(workspace));
-        if (!LOCKED.add(file)) {
+        if (!LOCKED_BY_THIS_PROCESS.add(file)) {
             return false;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
@@ -253,7 +284,7 @@ public final class BuildCache implements Closeable {
             work.fill(workspace);
             return true;
         } finally {
-            LOCKED.remove(file);
+            LOCKED_BY_THIS_PROCESS.remove(file);
         }
     }
 }

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/** Reports a build's progress with an estimate of the time left, and ends the build on request. */
+/**
+ * Reports a build's progress, and ends the build if the user asks to stop. The time left is estimated from the sizes of
+ * the source files that make has started, and of those that remain.
+ */
 final class BuildProgress {
     /** The fixed cost of compiling a file, mostly for its headers. Work is counted in bytes of source. */
     private static final long FILE_WORK = 20_000;
@@ -21,9 +24,11 @@ final class BuildProgress {
     /** How long this machine's speed is measured before the first estimate. */
     private static final int MEASURING_SECONDS = 10;
 
+    /** A longer time is shown in minutes. */
     private static final int MAX_SECONDS_SHOWN = 99;
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+    /** The number of commands that a build runs in parallel. */
     static final int JOBS = Runtime.getRuntime().availableProcessors();
 
     private final Progress progress;
@@ -35,20 +40,21 @@ final class BuildProgress {
         this.stop = stop;
     }
 
-    /** Puts something that cannot wait for the summary in front of all further reports. */
+    /** Puts an urgent notice in front of all further progress reports. */
     void announce(String text) {
         notice = text + "; ";
     }
 
+    /** Reports a step without a time estimate. Throws as {@link #checkStop} does. */
     void phase(String message) {
         checkStop();
         progress.at(notice + message, 0, 0);
     }
 
     /**
-     * Starts the clock for some objects, named by their paths without the suffix.
+     * Starts the time estimate for compiling some objects, which are named by their paths without the suffix.
      *
-     * @return takes the objects that make has begun so far
+     * @return a callback that reports the progress, given the objects that make has started so far
      */
     Consumer<List<String>> compiling(Path tree, List<String> objects) {
         Map<String, Long> work = new HashMap<>();
@@ -58,7 +64,10 @@ final class BuildProgress {
         return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
     }
 
-    /** Estimates the work of compiling a file. cached-headers optimises some directories more than others. */
+    /**
+     * Estimates the work of compiling a file. It is doubled in the main directories that get {@code -O2}, not
+     * {@code -O1}.
+     */
     private static long work(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
     }

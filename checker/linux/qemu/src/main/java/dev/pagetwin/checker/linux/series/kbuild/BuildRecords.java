@@ -17,12 +17,17 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads what a build has recorded about a workspace's active objects. Targets are relative to the object directory. */
+/**
+ * Reads what a build has recorded about the workspace's active objects: which targets belong to the kernel, which
+ * warnings they gave, and which sources they read. kbuild keeps a target's command and dependencies in a {@code .cmd}
+ * file beside it; see {@link KbuildTarget}. Targets are paths relative to the object directory.
+ */
 record BuildRecords(Workspace workspace) {
-    /** The objects that reach the kernel through a link step of their own. */
+    /** The objects that are part of the kernel but in no archive, because they have a link step of their own. */
     private static final Pattern LINKED_APART =
             Pattern.compile("/(vdso\\w*|pi|nvhe|libstub)/|\\.nvhe\\.o|version-timestamp");
 
+    /** The name of the .cmd file of an object, an assembly file or a linker script. */
     private static final Pattern COMPILER_COMMAND_FILE = Pattern.compile("\\..+\\.(o|s|lds)\\.cmd");
 
     /** Returns the targets that were compiled for the last kernel, without the leftovers of earlier kernels. */
@@ -84,9 +89,11 @@ record BuildRecords(Workspace workspace) {
         return new KbuildTarget(workspace.objects().resolve(target));
     }
 
+    /** Returns the files of the tree that these .cmd files list as dependencies. */
     private Set<String> sourcesIn(List<Path> commandFiles) throws IOException {
         Set<String> dependencyLines = new HashSet<>();
         for (Path file : commandFiles) {
+            // The first line is the command.
             StateFiles.read(file).lines().skip(1).forEach(dependencyLines::add);
         }
         Path root = workspace.source();
@@ -102,6 +109,7 @@ record BuildRecords(Workspace workspace) {
         return sources;
     }
 
+    /** Returns the members of the archives from which vmlinux is linked. */
     private Set<String> linkedObjects(Toolchain tools) {
         Set<String> linked = new HashSet<>();
         for (String archive : List.of("vmlinux.a", "lib/lib.a", "arch/arm64/lib/lib.a")) {

@@ -37,7 +37,7 @@ record BuildRecovery(Workspace workspace) {
         Files.deleteIfExists(marker());
     }
 
-    /** Deletes the targets that cannot be trusted. If there are any, the next build is a whole make. */
+    /** Deletes the targets that cannot be trusted. If there are any, the next build takes no shortcuts. */
     void repair() throws IOException {
         List<Path> files = new ArrayList<>(Directories.files(workspace.objects()));
         Path stamps = workspace.objects().resolve(KCONFIG_STAMPS);
@@ -60,6 +60,7 @@ record BuildRecovery(Workspace workspace) {
         return workspace.active().file(ObjectSet.State.WRITING);
     }
 
+    /** Returns the targets among these files that are visibly incomplete. */
     private Set<KbuildTarget> damagedTargets(List<Path> files) throws IOException {
         boolean buildCompleted = !workspace.active().get(ObjectSet.State.BUILT).isEmpty();
         Set<KbuildTarget> damaged = new HashSet<>();
@@ -72,6 +73,7 @@ record BuildRecovery(Workspace workspace) {
         return damaged;
     }
 
+    /** Whether a target is visibly incomplete. {@code buildCompleted} tells whether the last make reached its end. */
     private boolean isDamaged(KbuildTarget target, boolean buildCompleted) throws IOException {
         Path file = target.file();
         if (target.hasTruncatedCommandFile()) {
@@ -80,14 +82,16 @@ record BuildRecovery(Workspace workspace) {
         if (target.isObject() || file.endsWith("vmlinux")) {
             return !ElfFile.isComplete(file);
         }
-        // A completed build has read every file that it made, except the Image.
+        // A completed build has used every file that it made, so they are intact. Only the Image is read by no later
+        // step.
         if (buildCompleted && !file.endsWith(Make.IMAGE)) {
             return false;
         }
-        // Some generated sources have no .cmd file. The hidden ones are stamps, which are always empty.
+        // Some generated sources and archives have no .cmd file, so only their size shows damage. Files whose names
+        // start with a dot are excluded, as they are timestamps and always empty.
         boolean needsContents =
                 file.endsWith(Make.IMAGE) || Directories.name(file).matches("\\w.*\\.[ach]");
-        return target.isNewerThanCommandFile() || needsContents && Files.size(file) == 0;
+        return target.isNewerThanCommandFile() || (needsContents && Files.size(file) == 0);
     }
 
     /** Returns the targets that were written after the marker, without the objects whose recipes have finished. */
@@ -104,6 +108,7 @@ record BuildRecovery(Workspace workspace) {
         return unfinished;
     }
 
+    /** Whether a target is an object whose recipe ran to its last step, which writes the .cmd file. */
     private static boolean isFinishedObject(KbuildTarget target, boolean modversions) throws IOException {
         return target.isObject()
                 && Files.isRegularFile(target.file())

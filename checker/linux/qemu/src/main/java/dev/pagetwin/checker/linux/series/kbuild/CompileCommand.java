@@ -11,15 +11,20 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * How cached-headers has compiled an object, in words for the shell.
+ * The command with which an object was compiled, quoted for the shell, so that {@link Preprocessor} can repeat it. The
+ * script {@code cached-headers}, which stands in for the compiler, may have used precompiled headers. The command then
+ * has two parts: one that many files share, and the file's own arguments.
  *
  * @param object the path in the object directory
- * @param arguments what follows the common headers' command; without those headers, the whole command
- * @param key changes whenever the object is compiled again
+ * @param common the shared part; null if the object was compiled without precompiled headers
+ * @param arguments the file's own arguments; the whole command if {@code common} is null
+ * @param key a digest that changes whenever the object is compiled again
  */
 record CompileCommand(String object, @Nullable CommonHeaders common, String arguments, String key) {
-    private static final Pattern SAVED =
+    /** The first line of a .cmd file. The groups are the compiler with its options, and the C file. */
+    private static final Pattern SAVED_COMMAND =
             Pattern.compile("\\S+ := \\S+/cached-headers ([^$\n]*) -c -o \\S+ (\\S+\\.c) *\n");
+    /** The option that makes gcc write a dependency file, which a repeated command must not do. */
     private static final Pattern DEPENDENCY_OPTION = Pattern.compile("'?-Wp,-MMD,\\S+");
 
     /** The options with which line numbers or dead code reach an object in ways that we do not follow. */
@@ -35,14 +40,14 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
     record CommonHeaders(String compiler, String includes) {}
 
     /**
-     * Returns the command of an object, if that is a C file which could be reused. Warnings have line numbers, so an
-     * object with any is not.
+     * Reads the command of an object. Returns empty if the object can never be reused: it is not from a C file, has an
+     * unsupported option, or gave a warning, whose line numbers could go stale.
      *
-     * @param record the text of the object's .cmd file
+     * @param commandFileText the text of the object's .cmd file
      */
-    static Optional<CompileCommand> of(Workspace workspace, String object, String record) throws IOException {
+    static Optional<CompileCommand> of(Workspace workspace, String object, String commandFileText) throws IOException {
         KbuildTarget target = new KbuildTarget(workspace.objects().resolve(object));
-        Matcher saved = SAVED.matcher(record);
+        Matcher saved = SAVED_COMMAND.matcher(commandFileText);
         if (!saved.lookingAt()
                 || UNSUPPORTED_OPTION.matcher(saved.group()).find()
                 || !Files.exists(target.file())
@@ -52,7 +57,9 @@ record CompileCommand(String object, @Nullable CommonHeaders common, String argu
         }
         CommonHeaders common = null;
         String arguments = saved.group(1) + " " + saved.group(2);
-        if (record.contains(Directories.name(target.namesFile()))) {
+        if (commandFileText.contains(Directories.name(target.namesFile()))) {
+            // cached-headers starts this file with three comments: the compiler with the shared flags, the -include
+            // options, and the file's own arguments.
             List<String> comments = StateFiles.read(target.namesFile())
                     .lines()
                     .map(line -> line.replaceFirst("^// ", ""))

@@ -16,7 +16,17 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Compiles single files of versions for which no kernel is built. The results are cached. */
+/**
+ * Two checks that compile single files and build no kernel. Their results are cached.
+ *
+ * <ul>
+ *   <li>{@link #newWarnings} finds the compiler warnings that a series introduces.
+ *   <li>{@link #middlePatches} checks that the tree compiles after each patch but the last, as {@code git bisect}
+ *       needs. To be quick, it checks only the syntax of the files that the patch may have broken.
+ * </ul>
+ *
+ * <p>A patch's {@code index} counts from 0. A map called {@code includers} is the result of {@link #includers}.
+ */
 record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
@@ -32,7 +42,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
                 .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
         sources.retainAll(base.inputs());
         if (!sources.isEmpty()) {
-            // The shortcuts of cached-headers may have hidden these warnings in the base.
+            // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
+            // these files of the base exactly as kbuild would, before the series is blamed.
             Path result = cache.result(Digest.of(base.directory().toString(), sources.toString()));
             builds.inScratch(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
             before.addAll(Warning.read(result));
@@ -46,23 +57,24 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         try {
             make.compileOnly(sources);
         } catch (CompileError hiddenByTheShortcuts) {
-            // The compiler has still given its warnings.
+            // Without the shortcuts a file may fail, for example under -Werror. Its warnings are still recorded.
         }
         List<String> objects =
                 sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
         return String.join("\n", new BuildRecords(make.workspace()).warnings(objects));
     }
 
-    /** Runs the compiler's front end after each patch but the last. */
+    /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         List<Set<String>> sources = new ArrayList<>();
         List<Path> results = new ArrayList<>();
         Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
-        // The Makefiles of the earlier patches have run on the same objects, so these are part of the key.
+        // Each patch's key includes the key before it, since the Makefiles of earlier patches have run on the same
+        // objects.
         String key = Digest.of(base.directory().toString(), patched.directory().toString());
         for (int i = 0; i < patches.size() - 1; i++) {
-            sources.add(sources(i, includers));
+            sources.add(sourcesToTest(i, includers));
             boolean covered = isCoveredByLastBuild(i, sources.get(i), includers);
             key = Digest.of(
                     key, patches.get(i).after().toString(), sources.get(i).toString(), String.valueOf(covered));
@@ -75,7 +87,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         builds.inScratch(() -> results.stream().allMatch(Files::exists), locked -> {
             for (int i = 0; i < results.size(); i++) {
                 if (!Files.exists(results.get(i))) {
-                    StateFiles.write(results.get(i), test(i, sources.get(i)).text());
+                    StateFiles.write(results.get(i), testPatch(i, sources.get(i)).text());
                 }
             }
         });
@@ -87,10 +99,17 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /**
-     * The files to compile after a patch. The whole series builds, so what a header or Makefile breaks, a later patch
-     * repairs: in a C file that it changes, or in a header.
+     * Returns the files to compile after the patch at an index:
+     *
+     * <ul>
+     *   <li>the C and assembly files that it changes;
+     *   <li>if it changes a header or a build file, also the files that later patches change. The whole series builds,
+     *       so whatever this patch breaks, a later patch must repair.
+     * </ul>
+     *
+     * <p>A header, or a C file that another includes, is replaced by one C file that includes it.
      */
-    private Set<String> sources(int index, Map<String, String> includers) throws IOException {
+    private Set<String> sourcesToTest(int index, Map<String, String> includers) throws IOException {
         Series series = jobs.series();
         Overlay version = series.patches().get(index).after();
         Overlay previous =
@@ -98,7 +117,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         Set<String> paths = jobs.changed(previous, version);
         for (String path : List.copyOf(paths)) {
             if (!Jobs.isSource(path)) {
-                paths.addAll(laterFilesConcerned(path, previous, version));
+                paths.addAll(laterFilesAffected(path, previous, version));
             }
         }
         Set<String> sources = new TreeSet<>();
@@ -113,7 +132,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /** The files that later patches change, and that this edit of a header or build file may break. */
-    private Set<String> laterFilesConcerned(String edited, Overlay previous, Overlay version) throws IOException {
+    private Set<String> laterFilesAffected(String edited, Overlay previous, Overlay version) throws IOException {
         Set<String> later = jobs.changed(version, jobs.series().patched());
         if (!edited.endsWith(".h")) {
             return later;
@@ -133,8 +152,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /**
-     * Whether later patches leave these files, and all that they may read, as they are. The patched kernel has then
-     * tested them.
+     * Whether the build of the patched kernel has already tested these files. It has if later patches change neither
+     * them nor anything that they may include.
      */
     private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
             throws IOException {
@@ -143,7 +162,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
                 .allMatch(path -> Jobs.isOnlyCompiled(path) && !sources.contains(path) && !includers.containsKey(path));
     }
 
-    /** Maps each included name, and its path beside the includer, to a C file of the kernel that includes it. */
+    /**
+     * Maps each file that the kernel's C files include to one C file that includes it. There are two keys for each
+     * {@code #include}: the name as it is written, and that name in the includer's directory.
+     */
     private Map<String, String> includers(Build patched) throws IOException {
         Map<String, String> includers = new HashMap<>();
         for (String path : new TreeSet<>(patched.inputs())) {
@@ -159,7 +181,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         return includers;
     }
 
-    private MiddlePatch test(int index, Set<String> sources) throws IOException {
+    /** Puts the tree after the patch at an index into the workspace, and checks the syntax of some files. */
+    private MiddlePatch testPatch(int index, Set<String> sources) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         int number = index + 1;
         try {

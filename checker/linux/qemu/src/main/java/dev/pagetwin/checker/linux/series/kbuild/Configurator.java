@@ -12,7 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Writes a workspace's .config, and checks that the request took effect. */
+/**
+ * Runs Kconfig to turn a {@link ConfigRequest} into a workspace's .config. Kconfig silently drops an option whose
+ * dependencies are not met, so the result is compared with the request. A required option or one of the user's fragment
+ * must have taken effect; other differences become notes.
+ */
 record Configurator(Make make, ConfigRequest request) {
     /**
      * Writes .config with the {@code added} options on if possible, and returns notes for the summary.
@@ -21,15 +25,15 @@ record Configurator(Make make, ConfigRequest request) {
      * @throws BadInput if a required option, or one of the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        Map<String, String> result = resolve(
-                rules(files),
+        Map<String, String> result = runKconfig(
+                digestsOfRules(files),
                 added.stream().filter(option -> !request.pins(option)).toList());
         check(result);
         return notes(result, added);
     }
 
     /** Joins the digests of the files on which Kconfig's answers depend. */
-    private static String rules(Map<String, String> files) {
+    private static String digestsOfRules(Map<String, String> files) {
         StringBuilder inputs = new StringBuilder();
         files.forEach((path, digest) -> {
             if (Kconfig.isKconfig(path) || path.startsWith("scripts/") || path.equals("Makefile")) {
@@ -47,8 +51,14 @@ record Configurator(Make make, ConfigRequest request) {
         return make.workspace().config();
     }
 
-    /** Runs Kconfig, unless .config already is its answer to this input. */
-    private Map<String, String> resolve(String rules, Collection<String> extra) throws IOException {
+    /**
+     * Runs Kconfig, and returns the value of each option in .config. The run is skipped if a stamp file shows that
+     * .config already is the result for these rules and this request.
+     *
+     * @param rules the digests of the Kconfig files and scripts
+     * @param extra options to switch on besides those of the request
+     */
+    private Map<String, String> runKconfig(String rules, Collection<String> extra) throws IOException {
         String text = request.text(extra);
         Path stamp = make.workspace().active().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())))) {

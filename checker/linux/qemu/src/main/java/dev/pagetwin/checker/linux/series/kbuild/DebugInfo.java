@@ -28,7 +28,11 @@ public record DebugInfo(Build kernel, Path directory) {
                 "file " + directory.resolve("vmlinux"));
     }
 
-    /** Fills the directory from objects that were compiled again. */
+    /**
+     * Fills the directory with the relinked vmlinux from {@code objects}, and with the kernel's sources.
+     *
+     * @throws Unsupported if the relinked kernel's code differs from that of {@link #kernel}
+     */
     void keep(Path objects, Snapshot sources) throws IOException {
         if (!sameCode(kernel.imageBytes(), Files.readAllBytes(objects.resolve(Make.IMAGE)))) {
             throw new Unsupported("--gdb: the compiler makes other code with -g, so gdb would show wrong values;"
@@ -42,7 +46,7 @@ public record DebugInfo(Build kernel, Path directory) {
                     Files.writeString(file, sources.read(path).text(), StandardCharsets.ISO_8859_1);
                 }
             }
-            // Last, or gdb would warn that the sources are newer.
+            // vmlinux is copied last, or gdb would warn that the sources are newer.
             Files.copy(objects.resolve("vmlinux"), to.resolve("vmlinux"));
         });
     }
@@ -53,6 +57,7 @@ public record DebugInfo(Build kernel, Path directory) {
         if (firstDifference < 0) {
             return true;
         }
+        // The first difference must be in a build ID, and all that follows the ID must be equal.
         int note = new String(original, StandardCharsets.ISO_8859_1).lastIndexOf(BUILD_ID_NOTE, firstDifference);
         int endOfId = note + BUILD_ID_NOTE.length() + BUILD_ID_BYTES;
         if (note < 0 || endOfId > Math.min(original.length, rebuilt.length)) {

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What one patch changes in a header, outside the bodies of its functions. Any file that includes the header tests
- * those.
+ * The declarations that one patch changes in a header. {@link CompileTests} uses them to tell which C files the patch
+ * may break. Changes inside function bodies are ignored, since compiling any file that includes the header tests those.
  *
  * @param declarations the words of each declaration that only one version has
  */
@@ -31,12 +31,15 @@ record HeaderEdit(List<List<String>> declarations) {
     }
 
     /**
-     * Whether a C file needs a compile test. A function concerns the files that name it; a type, macro or include
-     * concerns all.
+     * Whether the edit may break a C file with this text. A changed function can break only files that name it. A
+     * changed type, macro or include can break any file.
      */
     boolean concerns(String text) {
-        return declarations.stream()
-                .anyMatch(words -> !isFunction(words) || text.contains(words.get(words.indexOf("(") - 1)));
+        return declarations.stream().anyMatch(words -> !isFunction(words) || text.contains(functionName(words)));
+    }
+
+    private static String functionName(List<String> words) {
+        return words.get(words.indexOf("(") - 1);
     }
 
     /** Matches only the plain form: a type, a name, and one list of parameters. */

@@ -19,22 +19,38 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Makes the objects from which a series that changes headers starts: a copy of the base's, in which those that do not
- * use the change count as up to date. kbuild compiles the others, and all that a changed C file, flag or generated
- * header puts out of date.
+ * Speeds up the build of a series that changes headers. kbuild would recompile every file that includes such a header,
+ * although most of them do not use the changed part. This class prepares an {@link ObjectSet} to start from:
+ *
+ * <ol>
+ *   <li>It copies the base's objects.
+ *   <li>It preprocesses the files that read a changed header, with the old headers and with the new ones.
+ *   <li>{@link HeaderUsers} compares the two, and returns the objects whose code and data stay the same.
+ *   <li>Those objects are written back with their new line numbers. They are then newer than the headers, so kbuild
+ *       leaves them alone. It still compiles all else that is out of date.
+ * </ol>
  *
  * <p>The set depends only on the base and the headers. It is marked as valid last, so a killed run leaves nothing to
  * repair.
  */
 record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
-    /** Files that cannot change the config. A reused object's record lacks the options that its headers now test. */
+    /**
+     * The files that cannot change the config. Objects are reused only if the series changes no other, because a reused
+     * object's .cmd file does not list the config options that the new headers test.
+     */
     private static final Pattern KEEPS_CONFIG =
             Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
 
-    /** We follow only gcc's output. With all symbols in the kernel, names made from __COUNTER__ are data. */
+    /**
+     * The configs under which no object is reused. Only gcc's output is understood. With {@code KALLSYMS_ALL}, the
+     * names that macros make from {@code __COUNTER__} become data of the kernel.
+     */
     private static final Pattern UNSUPPORTED_CONFIG = Pattern.compile("CONFIG_(CC_IS_CLANG|KALLSYMS_ALL)=y");
 
-    /** Returns the set for a version, unless it would reuse nothing. The base's objects must be up to date. */
+    /**
+     * Returns the set from which to build a version, or empty if no object can be reused. The base's objects must be up
+     * to date.
+     */
     Optional<ObjectSet> prepare(ObjectSet base, Overlay version) throws IOException {
         Set<String> changed = jobs.changed(version);
         Map<String, Overlay.Entry> headers = new TreeMap<>();
@@ -68,6 +84,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         return Snapshot.read(jobs.tree(), jobs.series().base(), path);
     }
 
+    /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
         Jobs.Job baseJob = builds.job(jobs.series().base());
         Make make = builds.configure(baseJob, Set.of()).make();
@@ -99,7 +116,8 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
     }
 
     /**
-     * Returns the objects of the base that read a file with the name of one of these headers, and preprocesses them.
+     * Preprocesses the base's files that may read one of these headers, and returns their compile commands. A file may
+     * read a header if its .cmd file lists a dependency with the same base name.
      */
     private List<CompileCommand> preprocessReaders(Preprocessor base, Set<String> headers) throws IOException {
         List<String> names = headers.stream()
@@ -109,10 +127,10 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         List<CompileCommand> readers = new ArrayList<>();
         for (String object :
                 new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()))) {
-            String record = StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
-            Optional<CompileCommand> command = CompileCommand.of(workspace, object, record);
+            String commandFileText = StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
+            Optional<CompileCommand> command = CompileCommand.of(workspace, object, commandFileText);
             command.ifPresent(commands::add);
-            if (names.stream().anyMatch(record::contains)) {
+            if (names.stream().anyMatch(commandFileText::contains)) {
                 command.ifPresent(readers::add);
             }
         }
@@ -122,7 +140,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         return readers;
     }
 
-    /** Resolves a file's name in a line marker, in the debug information or in {@code __FILE__}. */
+    /** Converts a file name from a line marker, the debug information or {@code __FILE__} to a path in the tree. */
     private String treePath(String name) {
         try {
             Path file = Path.of(name);

@@ -20,9 +20,21 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Compares the preprocessed sources of the base with those after a change to headers, to find whom it affects. */
+/**
+ * Finds the objects that a change to headers does not affect, for {@link HeaderObjects}. It compares each file's
+ * preprocessed source before and after the change.
+ *
+ * <ol>
+ *   <li>Most files start with the same precompiled {@link CommonHeaders}, of which there are a few variants. Each
+ *       variant is compared once, as a {@link Prefix}.
+ *   <li>A file is preprocessed again only if the change may alter its own part of the output.
+ *   <li>Its object is reusable if the declarations that it really uses are the same ({@link TranslationUnit}).
+ *   <li>Even unused code can give a new error or warning. So for each declaration with a new fingerprint
+ *       ({@link Fingerprints}), one file that has it is compiled as a check. If a check fails, nothing is reused.
+ * </ol>
+ */
 final class HeaderUsers {
-    /** The common headers on one side of the change. */
+    /** The common headers before or after the change. */
     private record Side(TranslationUnit unit, Fingerprints fingerprints) {
         static Side of(Preprocessed code) {
             return new Side(TranslationUnit.of(null, code), Fingerprints.of(null, code));
@@ -30,14 +42,18 @@ final class HeaderUsers {
     }
 
     /**
-     * A variant of the common headers whose always live code is unchanged.
+     * One variant of the common headers, before and after the change. The declarations that all its users need are
+     * known to be the same.
      *
-     * @param unchecked the new fingerprints in these headers
+     * @param unchecked the fingerprints that are new in these headers
      * @param sameNames whether both sides declare the same names in the same way
      */
     private record Prefix(Side before, Side after, ChangedMacros macros, Set<Long> unchecked, boolean sameNames) {}
 
-    /** Not every warning has a -W option. After the common headers, a file's own pr_fmt is a harmless redefinition. */
+    /**
+     * A warning of the compiler, except that a macro is redefined. That one is harmless: a file's own {@code pr_fmt}
+     * comes after the common headers.
+     */
     private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
 
     private final Preprocessor base;
@@ -45,10 +61,15 @@ final class HeaderUsers {
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
 
+    /** The contents of each reusable object, by its path. */
     private final Map<String, byte[]> reusable = new TreeMap<>();
+    /** Why each of the other objects must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
+    /** The new fingerprints that one of the {@link #checks} covers. */
     private final Set<Long> checked = new HashSet<>();
+    /** The changed headers that one of the {@link #checks} reads. */
     private final Set<String> checkedHeaders = new HashSet<>();
+    /** The compiler commands of step 4. */
     private final List<String> checks = new ArrayList<>();
 
     /** The base must be preprocessed, and the changed headers must be in the workspace. */
@@ -92,10 +113,16 @@ final class HeaderUsers {
         reasons.put(command.object(), String.valueOf(cause.getMessage()));
     }
 
+    /**
+     * Compares one variant of the common headers.
+     *
+     * @throws MustCompile if the change affects every file that uses this variant
+     */
     private Prefix comparePrefix(CommonHeaders common) throws MustCompile {
         Printed old = base.read(common);
         Side before = Side.of(parse(old));
         Side after = Side.of(parseChanged(old, patched.read(common)));
+        // Only the exception matters here. The moved lines are computed for each object later.
         after.unit.movedSince(before.unit, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
         return new Prefix(
@@ -106,6 +133,7 @@ final class HeaderUsers {
                 after.fingerprints.declaresSameAs(before.fingerprints));
     }
 
+    /** Compares files that share a variant of the common headers, or that use none if {@code prefix} is null. */
     private void compareAll(List<CompileCommand> commands, @Nullable Prefix prefix) throws IOException {
         List<CompileCommand> outdated =
                 commands.stream().filter(command -> mayDiffer(command, prefix)).toList();
@@ -120,6 +148,7 @@ final class HeaderUsers {
         }
     }
 
+    /** Whether a file's own part of the preprocessor's output may have changed. */
     private boolean mayDiffer(CompileCommand command, @Nullable Prefix prefix) {
         try {
             return prefix == null || prefix.macros.mayAffect(base.read(command).code(), headers);
@@ -128,6 +157,12 @@ final class HeaderUsers {
         }
     }
 
+    /**
+     * Records a file's object as reusable, and adds a check for it if it has anything that no check covers yet.
+     *
+     * @param outdated whether the file was preprocessed again; otherwise its old output still holds
+     * @throws MustCompile if the change affects the object
+     */
     private void compare(CompileCommand command, @Nullable Prefix prefix, boolean outdated) throws MustCompile {
         Printed old = base.read(command);
         Preprocessed oldCode = parse(old);
@@ -138,13 +173,15 @@ final class HeaderUsers {
         reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
 
         Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
-        // The same tokens can give a new warning, for example about their indentation.
+        // Each changed header is checked at least once. Even the same tokens can give a new warning, for example about
+        // their indentation.
         boolean firstReader = checkedHeaders.addAll(after.filesAmong(headers));
         if (checked.addAll(unchecked) || firstReader) {
             checks.add(command.diagnosticsCommand());
         }
     }
 
+    /** Returns the fingerprints that a file has after the change, and did not have before. */
     private static Set<Long> newFingerprints(@Nullable Prefix prefix, Preprocessed oldCode, Preprocessed newCode) {
         if (prefix == null) {
             return Fingerprints.of(null, newCode).newSince(Fingerprints.of(null, oldCode));
@@ -158,6 +195,7 @@ final class HeaderUsers {
         return added;
     }
 
+    /** Parses the output after the change, and refuses it if the preprocessor's warnings have changed. */
     private Preprocessed parseChanged(Printed old, Printed changed) throws MustCompile {
         if (!changed.warnings().equals(old.warnings())) {
             throw new MustCompile("the preprocessor warns");

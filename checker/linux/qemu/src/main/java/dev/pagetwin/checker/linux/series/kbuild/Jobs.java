@@ -14,13 +14,18 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 
 /**
- * Turns the versions of a series into build jobs, and computes their cache keys.
+ * Turns the versions of a series into build jobs, and computes their cache keys. A <em>version</em> is the base (the
+ * tree without the series) or the tree after one of the patches, given as an {@link Overlay}.
  *
+ * @param release the release of Linux, such as {@code 6.12}
  * @param disk the user's tree as it is
  * @param builder a digest of what else decides a kernel's files, such as the tools
  */
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
-    /** Files that no build runs. Any header may be part of a host program, and so may a C file elsewhere. */
+    /**
+     * The files that a build only compiles into the kernel, and never runs on the host. Any header, and a C file
+     * elsewhere, may be part of a host program.
+     */
     private static final Pattern ONLY_COMPILED =
             Pattern.compile("(mm|arch/arm64/mm|kernel|block|drivers/block|fs(?!/unicode))/.*\\.c"
                     + "|arch/arm64/(kernel|kvm)/(?!asm-offsets)[^/]*\\.c");
@@ -28,9 +33,13 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     /**
      * One version to build.
      *
-     * @param strict the C files that it changes
-     * @param added the options that it adds
-     * @param key equal for versions that give the same kernel
+     * @param sources its source files
+     * @param config the options to request from Kconfig
+     * @param strict the C files that it changes, which are compiled exactly as kbuild asks, without the precompiled
+     *     header
+     * @param added the bool and tristate options that it adds to Kconfig, which are switched on if possible
+     * @param name a description for the user
+     * @param key the cache key, which is equal for versions that give the same kernel
      */
     record Job(
             Snapshot sources, ConfigRequest config, Set<String> strict, List<String> added, String name, String key) {}
@@ -47,13 +56,15 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         return ONLY_COMPILED.matcher(path).matches();
     }
 
+    /** Whether a path is a C or assembly file, and not a header or a build file. */
     static boolean isSource(String path) {
         return path.endsWith(".c") || path.endsWith(".S");
     }
 
     /**
-     * Returns a digest of all code that the series' build may execute: the base, and each changed file that is not
-     * merely compiled. Series with equal digests can trust each other's objects.
+     * Returns the series' <em>lineage</em>: a digest of all code that its build may run on the host. That is the base,
+     * and each changed file that is not {@link #isOnlyCompiled only compiled}. A build can tamper with any object, so
+     * only series of one lineage may share objects.
      */
     String lineage(Job base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
@@ -63,7 +74,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         return Digest.of(parts.toString());
     }
 
-    /** Returns a digest for each file that a version changes, and that is not merely compiled. */
+    /** Returns a digest of each file that a version changes, and that the build may run on the host. */
     List<String> executed(Overlay version) throws IOException {
         List<String> digests = new ArrayList<>();
         for (String path : changed(version)) {
@@ -79,6 +90,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         return changed(series.base(), version);
     }
 
+    /** Returns the files in which two versions differ. */
     Set<String> changed(Overlay from, Overlay version) throws IOException {
         Set<String> changed = new TreeSet<>();
         for (String path : paths()) {

@@ -10,8 +10,9 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 
 /**
- * A file that make produces, and the records beside it. A recipe writes the file and its {@code .warnings} first, and
- * its {@code .cmd} file last.
+ * A file that make produces, together with the files that describe it. For {@code rmap.o} these are kbuild's
+ * {@code .rmap.o.cmd}, and {@code rmap.o.warnings} and {@code rmap.o.names} from our compiler wrapper
+ * {@code cached-headers}. A recipe writes the {@code .cmd} file last, so that file shows whether the recipe finished.
  */
 record KbuildTarget(Path file) {
     private static final String COMMAND_SUFFIX = ".cmd";
@@ -21,7 +22,7 @@ record KbuildTarget(Path file) {
     /** The end of the last line that fixdep writes, which is a rule for all dependencies. */
     private static final String END_OF_DEPENDENCIES = "):\n";
 
-    /** Returns the target that a file is, or whose record the file is. */
+    /** Returns the target that a file describes, or the file itself as a target if it describes none. */
     static KbuildTarget owning(Path file) {
         String name = Directories.name(file);
         if (name.startsWith(".") && name.substring(1).endsWith(COMMAND_SUFFIX)) {
@@ -75,11 +76,14 @@ record KbuildTarget(Path file) {
         if (!text.endsWith("\n")) {
             return true;
         }
-        boolean writtenByFixdep = text.contains("\nsource_") || text.endsWith("\n\n") && text.contains("-MMD");
+        // Only kbuild's tool fixdep writes dependencies. It first writes the command and a blank line, then
+        // "source_...".
+        boolean endsAfterCompilerCommand = text.endsWith("\n\n") && text.contains("-MMD");
+        boolean writtenByFixdep = text.contains("\nsource_") || endsAfterCompilerCommand;
         return writtenByFixdep && !text.contains(END_OF_DEPENDENCIES);
     }
 
-    /** Reads only the end of the .cmd file. Those of a whole kernel have about 100 MB. */
+    /** Whether the .cmd file ends as fixdep ends it. Only the end is read, as a kernel has about 100 MB of them. */
     private boolean endsWithDependencies() throws IOException {
         try (InputStream in = Files.newInputStream(commandFile())) {
             in.skipNBytes(Files.size(commandFile()) - END_OF_DEPENDENCIES.length());

@@ -12,7 +12,9 @@ import java.util.TreeSet;
 
 /** The names of the options that some Kconfig files define, to tell which of them a series adds. */
 final class Kconfig {
+    /** The options of type bool or tristate. */
     private final Set<String> switches = new TreeSet<>();
+    /** All options. */
     private final Set<String> defined = new HashSet<>();
 
     static boolean isKconfig(String path) {
@@ -23,6 +25,7 @@ final class Kconfig {
     static Kconfig read(Path tree, Overlay overlay, Collection<String> paths) throws IOException {
         Kconfig kconfig = new Kconfig();
         for (String path : paths) {
+            // scripts/kconfig has only test data, and other architectures do not matter.
             if (isKconfig(path) && !path.matches("arch/(?!arm64/).*/.*|scripts/kconfig/.*")) {
                 kconfig.parse(Snapshot.read(tree, overlay, path).text());
             }
@@ -31,6 +34,7 @@ final class Kconfig {
     }
 
     private void parse(String text) {
+        // The option whose attributes are being read. A choice has a type too, but is no option.
         String name = "";
         for (String line : statements(text)) {
             String[] words = line.split(" ", 2);
@@ -49,6 +53,7 @@ final class Kconfig {
     /** The lines without comments and help texts. */
     private static List<String> statements(String text) {
         List<String> statements = new ArrayList<>();
+        // The indentation of the help text that is being skipped, or 0. The text ends at a line with less.
         int helpIndent = 0;
         boolean helpStarts = false;
         for (String line :
@@ -69,6 +74,7 @@ final class Kconfig {
         return statements;
     }
 
+    /** Returns the options that these files define, and those of {@code base} do not. */
     Set<String> addedSince(Kconfig base) {
         Set<String> added = new TreeSet<>(defined);
         added.removeIf(base.defined::contains);

@@ -23,10 +23,12 @@ import java.util.Optional;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds arm64 kernels from a tree without modifying it.
+ * Builds arm64 kernels from the user's tree and a patch series, without modifying the tree. This is the entry point of
+ * the package. {@link SeriesBuilds} does the work, and this class turns its failures into errors for the user.
  *
- * <p>Kernels are cached by the content of their sources, the config and the compiler. All trees of one release share a
- * workspace, so only what depends on a difference is compiled again. No kernel is evicted until its builder is closed.
+ * <p>The <em>base</em> is the tree without the series. Kernels are cached by the content of their sources, the config
+ * and the compiler. All trees of one release share a {@link Workspace}, so only what depends on a difference is
+ * compiled again. No kernel is evicted from the cache until its builder is closed.
  */
 public final class KernelBuilder implements AutoCloseable {
     private final Path tree;
@@ -35,6 +37,7 @@ public final class KernelBuilder implements AutoCloseable {
     private final Toolchain tools;
     private final BuildProgress progress;
     private final long cacheLimit = BuildCache.limit(Subprocess.getenv(BuildCache.LIMIT));
+    /** The builds of the series that was last asked for. */
     private @Nullable SeriesBuilds last;
 
     /**
@@ -70,7 +73,7 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build fails because the host is short of resources
      */
     public void compileChanged(Series series) {
-        guarded(() -> {
+        translatingErrors(() -> {
             builds(series).compileChanged();
             return series;
         });
@@ -84,17 +87,18 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed for a reason that is not in the sources
      */
     public Build build(Series series, Overlay version) {
-        return guarded(() -> builds(series).build(version));
+        return translatingErrors(() -> builds(series).build(version));
     }
 
     /**
-     * Gives types and variables to the C files at or below some paths of the tree, in the kernel after the last patch.
+     * Returns the kernel after the last patch with full debug information, for gdb. Only the C files at or below
+     * {@code paths} get types and variables.
      *
-     * @throws BadInput if that kernel has none at one of the paths
-     * @throws Unsupported if it would change the kernel's code
+     * @throws BadInput if the kernel has no C file at one of the paths
+     * @throws Unsupported if the debug information would change the kernel's code
      */
     public DebugInfo debugInfo(Series series, List<Path> paths) {
-        return guarded(() -> builds(series).debugInfo(paths));
+        return translatingErrors(() -> builds(series).debugInfo(paths));
     }
 
     /**
@@ -104,19 +108,18 @@ public final class KernelBuilder implements AutoCloseable {
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<Warning> newWarnings(Series series, Build base, Build patched) {
-        return guarded(() -> builds(series).tests().newWarnings(base, patched));
+        return translatingErrors(() -> builds(series).tests().newWarnings(base, patched));
     }
 
     /**
-     * Runs the compiler's front end after each patch but the last: on the files that the patch changes and, if they are
-     * not all C or assembly, on those that it may break and later patches change. One file that includes a header
-     * stands for it. A patch needs no test if the patched kernel was built from the same files.
+     * Checks that the tree compiles after each patch but the last. Only the syntax of the files that a patch may have
+     * broken is checked; {@link CompileTests} says which those are.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host
      */
     public List<MiddlePatch> middlePatches(Series series, Build base, Build patched) {
-        return guarded(() -> builds(series).tests().middlePatches(base, patched));
+        return translatingErrors(() -> builds(series).tests().middlePatches(base, patched));
     }
 
     /** Returns the builds of a series. The tree is read once for each series. */
@@ -136,7 +139,7 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /** Runs a task, and turns each failure into one of the exceptions that the public methods document. */
-    private <T> T guarded(Task<T> task) {
+    private <T> T translatingErrors(Task<T> task) {
         try {
             return task.run();
         } catch (IOException e) {

@@ -13,8 +13,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells other threads and processes which entries of a cache are in use. Each entry has a range of one lock file. A
- * user locks one byte of it and an evictor all, since Java allows no overlapping locks within a process.
+ * Tells other threads and processes which entries of a {@link BuildCache} are in use, with locks on one file. The hash
+ * of an entry's path selects a range of that file. A user of the entry locks one random byte of the range, and whoever
+ * wants to evict it must lock the whole range.
+ *
+ * <p>Shared locks on the same byte would be simpler, but Java allows no overlapping locks within a process.
  */
 final class Leases {
     private static final long BYTES_PER_ENTRY = 1 << 20;

@@ -25,9 +25,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects.
+ * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects. {@link SeriesBuilds}
+ * decides what to run.
  *
- * @param strict the C files that get no precompiled header
+ * <p>Two scripts, which are resources of this package, make builds faster. Environment variables named
+ * {@code PAGETWIN_*} control them, as their own comments describe.
+ *
+ * <ul>
+ *   <li>{@code cached-headers} replaces the compiler, and precompiles the common headers. On request it skips or only
+ *       parses files, and then fails with a special status (see {@link MakeOutput}), which is no real error.
+ *   <li>{@code sub-make} replaces make, and records the sub-make of each directory. While the Makefiles and the config
+ *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
+ * </ul>
+ *
+ * <p>Every command is bracketed by {@link BuildRecovery}, so that the next build can repair an interrupted one.
+ *
+ * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
  */
 record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgress progress) {
     static final String IMAGE = "arch/arm64/boot/Image";
@@ -38,7 +51,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      */
     static final Path DEBUG_PREFIX = Path.of("/pagetwin");
 
+    /** The scripts and the header that are installed into the workspace. */
     private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
+    /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
             "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
@@ -48,7 +63,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             "KBUILD_BUILD_USER=pagetwin",
             "KBUILD_BUILD_HOST=pagetwin",
             "KBUILD_BUILD_VERSION=1");
-    /** Ends the process group when stdin closes, which happens even if the JVM is killed. */
+    /**
+     * A shell script that runs its arguments as a command. A background job waits for the end of stdin, which is a pipe
+     * from the JVM, and then kills the whole process group. So the build ends even if the JVM is killed.
+     */
     private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
 
     /** The status with which sub-make asks for a whole make. */
@@ -67,19 +85,23 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(run(List.of(), make("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(run(List.of(), makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
     void prepare() throws IOException {
-        requireNoError(run(List.of(), make("prepare"), "generating headers"));
+        requireNoError(run(List.of(), makeCommand("prepare"), "generating headers"));
     }
 
-    /** Compiles those of these files that the config selects, and links the kernel if no other is out of date. */
+    /**
+     * Compiles those of these files that the config selects, and skips all others. If no other file is out of date,
+     * this also links the kernel.
+     */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
         return wholeMake(List.of(onlyVariable(sources)), "compiling the changed files");
     }
 
+    /** Returns the environment variable that makes {@code cached-headers} skip all other files. */
     private static String onlyVariable(Set<String> sources) {
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
@@ -87,19 +109,20 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Runs make over all Makefiles. Naming single objects would compile them even if the config leaves them out. */
     private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
         workspace.cache().discard(workspace.recordedSteps());
-        return requireNoError(run(environment, make("-k", "Image"), phase));
+        return requireNoError(run(environment, makeCommand("-k", "Image"), phase));
     }
 
     /**
-     * Runs the compiler's front end on those of the strict files that the config selects, and returns their number.
+     * Checks the syntax of those {@link #strict} files that the config selects, and returns their number.
      *
+     * @param phase the text for the progress report
      * @param sameRules whether the Makefiles and the config are those of the last make
      */
     int parse(boolean sameRules, String phase) throws IOException {
         List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
-        MakeOutput quick = sameRules ? run(environment, replayCommand("--visit", strict), phase) : null;
-        // The shortcut generates no header, so only a whole make can confirm an error.
-        MakeOutput output = quick == null || quick.hasError() ? wholeMake(environment, phase) : quick;
+        MakeOutput replayed = sameRules ? run(environment, replayCommand("--visit", strict), phase) : null;
+        // Replayed sub-makes generate no headers, which can cause a false error. So a whole make must confirm it.
+        MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
         return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
     }
 
@@ -122,11 +145,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * @throws Unsupported if the build was interrupted, or failed because of the host
      */
     int image(Set<String> first) throws IOException {
+        // The first pass ends with status 0 only if it skipped nothing, and so has linked the kernel.
         MakeOutput output = compileOnly(first);
-        List<String> left = output.endedWith(MakeOutput.SKIPPED);
-        int compiled = output.started().size() - left.size();
+        List<String> skipped = output.endedWith(MakeOutput.SKIPPED);
+        int compiled = output.started().size() - skipped.size();
         if (output.status() != 0) {
-            output = makeImage(left);
+            output = makeImage(skipped);
             compiled += output.started().size();
         }
         requireKernel(output);
@@ -134,7 +158,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Builds the Image as {@link #image} does, but saves the first pass.
+     * Builds the Image as {@link #image} does, but without the first pass.
      *
      * @param outdated the objects for the time estimate, without the suffix
      */
@@ -145,9 +169,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return output.started().size();
     }
 
+    /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
-        return requireNoError(run(List.of(), make("Image"), soFar -> estimate.accept(soFar.started())));
+        return requireNoError(run(List.of(), makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
     }
 
     private void requireKernel(MakeOutput output) throws IOException {
@@ -158,7 +183,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
     }
 
-    /** Runs shell commands of one line each among the objects, in parallel. The status is 0 if all succeed. */
+    /** Runs one-line shell commands in parallel, in the object directory. The status is 0 if all succeed. */
     MakeOutput runAll(List<String> commands, String phase) throws IOException {
         if (commands.isEmpty()) {
             return new MakeOutput("", 0);
@@ -173,7 +198,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return output;
     }
 
-    /** Compiles some C files of a kernel that was just built again, with types and variables, and links it. */
+    /** Recompiles some C files of the kernel that was just built, with types and variables, and links it again. */
     void addDebugInfo(List<String> files) throws IOException {
         List<String> program =
                 new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
@@ -189,13 +214,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Returns the text of the {@link Layout} of the kernel that was just built.
+     * Runs the script {@code layout} on the kernel that was just built, and returns the text of its {@link Layout}.
      *
      * @throws Unsupported if the script was interrupted, since its output would lack values
      */
     String layout() throws IOException {
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
+        // The script caches its work here. The next whole make discards that with the recorded sub-makes.
         Path memo = Files.createDirectories(workspace.recordedSteps()).resolve("layout-" + Digest.of(layoutRecipe()));
         List<String> command = new ArrayList<>(workspace.writerLock().commandPrefix());
         command.addAll(List.of(
@@ -210,7 +236,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 .reading(
                         workspace.source(),
                         workspace.objects(),
-                        wrapper(),
+                        compilerWrapper(),
                         workspace.writerLock().file())
                 .writing(workspace.recordedSteps());
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
@@ -225,7 +251,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return resource("layout") + resource("layout.c");
     }
 
-    private MakeOutput output(int status) throws IOException {
+    /** Reads the workspace's log as it is now, and pairs it with an exit status. */
+    private MakeOutput readLog(int status) throws IOException {
         return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
     }
 
@@ -240,17 +267,18 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
         Files.createDirectories(workspace.recordedSteps());
-        // Sources and config are fixed during one make, so a header that lives no longer cannot be stale.
+        // gcc would accept a stale precompiled header. So each is kept only for one make, during which the sources and
+        // the config cannot change.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
-        MakeOutput output = output(runLogged(command(environment, program), watcher));
+        MakeOutput output = readLog(runLogged(sandboxedCommand(environment, program), watcher));
         finish(output, recovery);
         Directories.delete(workspace.precompiled());
         return output;
     }
 
     /**
-     * Accepts the files that a program has written, if it ended by itself.
+     * Accepts the files that a program has written, if it ended by itself and was not cut short.
      *
      * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
      */
@@ -272,7 +300,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 .redirectErrorStream(true)
                 .start();
         // The output goes through a pipe: with a descriptor of the log, the build could change its mode.
-        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), Make::start);
+        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), Make::startThread);
         awaitExit(process, watcher);
         try {
             logged.join();
@@ -287,13 +315,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         try {
             for (int poll = 0; process.isAlive(); poll++) {
                 if (poll % POLLS_PER_REPORT == 0) {
-                    watcher.accept(output(0));
+                    watcher.accept(readLog(0));
                 }
                 progress.checkStop();
                 BuildProgress.pause();
             }
         } finally {
             process.getOutputStream().close();
+            // Closing stdin has made the supervisor end the process group. A sandbox is killed as well.
             if (tools.sandbox().confines()) {
                 tools.sandbox().kill(process);
             }
@@ -301,7 +330,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
     }
 
-    private static void start(Runnable work) {
+    private static void startThread(Runnable work) {
         new Thread(work, "kbuild's output").start();
     }
 
@@ -314,6 +343,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
     }
 
+    /** Writes the {@link #RESOURCES} into the workspace, unless they are there already. */
     private void installWrappers() throws IOException {
         for (String name : RESOURCES) {
             Path file = workspace.directory().resolve(name);
@@ -324,7 +354,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
     }
 
-    private Path wrapper() {
+    private Path compilerWrapper() {
         return workspace.directory().resolve("cached-headers");
     }
 
@@ -332,11 +362,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return workspace.directory().resolve("sub-make");
     }
 
-    private List<String> make(String... arguments) {
+    /** Returns the command line that runs make with these targets and options. */
+    private List<String> makeCommand(String... arguments) {
         List<String> make = new ArrayList<>(List.of("make", "-j" + BuildProgress.JOBS, "--no-print-directory"));
         make.addAll(List.of("O=" + workspace.objects(), "MAKE=" + subMake()));
         make.addAll(tools.kbuildVariables());
-        make.addAll(List.of("CC=" + wrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
+        make.addAll(List.of("CC=" + compilerWrapper() + " " + tools.compiler(), "COMPILER_FLAGS=" + tools.flags()));
         make.add("PREFIX_MAP=-fdebug-prefix-map=" + workspace.directory() + "=" + DEBUG_PREFIX);
         make.addAll(VARIABLES);
         make.addAll(List.of(arguments));
@@ -350,13 +381,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return Stream.concat(program, files.stream()).toList();
     }
 
-    private List<String> command(List<String> environment, List<String> program) throws IOException {
+    /** Wraps a program in the writer lock, the supervisor, its environment and the sandbox, from the inside out. */
+    private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
         List<String> command = new ArrayList<>(environment);
         command.add("PAGETWIN_PCH=" + workspace.precompiled());
         command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
         command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
         command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
-        // After the supervisor, which would close the lock's descriptor.
+        // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
         command.addAll(workspace.writerLock().commandPrefix());
         command.addAll(program);
         return tools.sandbox()

@@ -12,21 +12,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** The output of one make, with paths relative to the tree, and its exit status. */
+/**
+ * The output of one make, with paths relative to the tree, and its exit status. This class reads from it which files
+ * were compiled, and whether a failure is due to the sources or to the host.
+ *
+ * <p>A failed make need not be an error. The script {@code cached-headers}, which stands in for the compiler, fails on
+ * purpose for a file that it was told to skip or only to parse.
+ */
 record MakeOutput(String text, int status) {
-    /** The statuses of cached-headers: a compiler's own, a file that was only parsed, and one that was skipped. */
+    /** The exit status of the compiler after an error in the source. */
     static final int FAILED = 1;
 
+    /** The exit status of {@code cached-headers} for a file that it only parsed, and that has no error. */
     static final int PARSED = 98;
+    /** The exit status of {@code cached-headers} for a file that it skipped. */
     static final int SKIPPED = 99;
 
     /** A process that a signal has ended has this status plus the signal's number. */
     private static final int KILLED_BY_SIGNAL = 128;
 
+    /** kbuild's line for an object, such as {@code CC mm/rmap.o}. The group is the path without the suffix. */
     private static final Pattern STARTED = Pattern.compile("(?m)^  (?:CC|AS) +(\\S+/\\S+)\\.o$");
+    /** The lines that are not shown with an error: kbuild's progress, comments, blank lines and make's summaries. */
     private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
             + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
+    /** make's report of a recipe with status 1, an error in a Makefile, or a missing prerequisite. */
     private static final Pattern SOURCE_ERROR =
             Pattern.compile("(?m)\\*\\*\\* .*(] Error 1|  Stop\\.|, needed by .*)$");
 
@@ -71,11 +82,15 @@ record MakeOutput(String text, int status) {
 
     /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */
     boolean failedOnHost() {
-        return status > KILLED_BY_SIGNAL
-                || status != 0 && HOST_ERROR.matcher(text).find();
+        return status > KILLED_BY_SIGNAL || (status != 0 && HOST_ERROR.matcher(text).find());
     }
 
-    /** A {@link CompileError}, unless the host is to blame. {@code log} is where this output is kept. */
+    /**
+     * Returns the exception for this failed make: {@link Unsupported} if the host is to blame, and otherwise a
+     * {@link CompileError}.
+     *
+     * @param log the file in which the user finds the whole output
+     */
     RuntimeException failure(Path log) {
         if (failedOnHost()) {
             Matcher host = HOST_ERROR.matcher(text);
@@ -96,14 +111,14 @@ record MakeOutput(String text, int status) {
     private List<String> errors() {
         List<String> lines =
                 text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
-        int[] errors = IntStream.range(0, lines.size())
+        int[] errorIndexes = IntStream.range(0, lines.size())
                 .filter(i -> lines.get(i).contains("error: "))
                 .toArray();
-        int from = errors.length == 0 ? 0 : Math.max(0, errors[0] - CONTEXT_LINES);
-        int[] later = IntStream.of(errors).filter(i -> i >= from + ENOUGH_LINES).toArray();
-        List<String> shown = new ArrayList<>(lines.subList(from, later.length == 0 ? lines.size() : later[0]));
-        if (later.length > 0) {
-            shown.add("and " + Phrases.count(later.length, "more error"));
+        int from = errorIndexes.length == 0 ? 0 : Math.max(0, errorIndexes[0] - CONTEXT_LINES);
+        int[] omittedErrors = IntStream.of(errorIndexes).filter(i -> i >= from + ENOUGH_LINES).toArray();
+        List<String> shown = new ArrayList<>(lines.subList(from, omittedErrors.length == 0 ? lines.size() : omittedErrors[0]));
+        if (omittedErrors.length > 0) {
+            shown.add("and " + Phrases.count(omittedErrors.length, "more error"));
         }
         return shown;
     }

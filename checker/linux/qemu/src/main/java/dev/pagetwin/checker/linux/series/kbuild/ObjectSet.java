@@ -5,14 +5,15 @@ import java.nio.file.Path;
 import java.util.Locale;
 
 /**
- * One of a workspace's object directories, with what it was built from. No build can see or write this state.
+ * One of a {@link Workspace}'s sets of object files, with a record of what it was built from. Each {@link State} is a
+ * small file beside the objects, which no build can see or write.
  *
  * @param directory holds the state, and the objects too while another set is in use
  */
 record ObjectSet(Path directory) {
     /** What is recorded of a set. */
     enum State {
-        /** The digest and time of each source file, as make last saw it. */
+        /** The digest and time of each source file, as make last saw it; see {@link SourceCopy}. */
         MANIFEST,
         /** The key of the kernel, if the last make completed it and nothing has changed since. */
         BUILT,

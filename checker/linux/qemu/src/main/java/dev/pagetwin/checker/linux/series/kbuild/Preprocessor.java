@@ -18,18 +18,20 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs {@code gcc -E} on the sources that are in the workspace, and keeps the output.
+ * Runs {@code gcc -E} on the sources that are in the workspace, and caches the output for {@link HeaderUsers}.
  *
- * <p>The common headers are most of each file's output. So they are preprocessed once for each variant, and their users
- * start from their macros alone.
+ * <p>The {@link CommonHeaders} would be most of each file's output. So each variant of them is preprocessed once, and
+ * gives its code and the list of its macros. A file that uses the variant is then preprocessed with only those macros
+ * in place of the headers, so that its output has only its own part.
  *
- * @param directory holds the outputs; none that is there is made again
+ * @param directory holds {@code KEY.i} and {@code KEY.err} for each run of gcc; an existing output is not made again
  * @param version the key of the sources and the config
  */
 record Preprocessor(Make make, Path directory, String version) {
     /** Where gcc writes, in the object directory. Only complete files are moved on from there. */
     private static final String UNFINISHED = ".preprocessing/";
 
+    /** Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. */
     private static final String OPTIONS = " -Wno-error -ftrack-macro-expansion=0 -D__COUNTER__=" + Preprocessed.COUNTER;
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
@@ -40,6 +42,7 @@ record Preprocessor(Make make, Path directory, String version) {
         return Digest.of(version, common.toString());
     }
 
+    /** Returns the distinct variants of the common headers that these commands use. */
     static List<CommonHeaders> variants(List<CompileCommand> commands) {
         return commands.stream()
                 .flatMap(command -> Stream.ofNullable(command.common()))
@@ -63,6 +66,7 @@ record Preprocessor(Make make, Path directory, String version) {
         List<CompileCommand> missing = commands.stream()
                 .filter(command -> !Files.exists(output(command.key())))
                 .toList();
+        // First turn the macros of each variant into a precompiled header, which gcc loads quickly.
         List<String> precompile = new ArrayList<>();
         for (CommonHeaders common : variants(missing)) {
             Path macros = output(key(common) + ".macros");
@@ -75,6 +79,7 @@ record Preprocessor(Make make, Path directory, String version) {
         List<String> jobs = new ArrayList<>();
         for (CompileCommand command : missing) {
             CommonHeaders common = command.common();
+            // -dU makes gcc print the macros that the file uses, for ChangedMacros.
             String start = common == null
                     ? ""
                     : common.compiler() + " -dU -fpch-preprocess -include " + UNFINISHED + macroHeader(common) + " ";
@@ -83,11 +88,15 @@ record Preprocessor(Make make, Path directory, String version) {
         run(jobs, "finding the users of the changed headers");
     }
 
-    /** The output names this file, so the name is the same for all versions. */
+    /**
+     * Returns the name of the header with a variant's macros. gcc's output has this name, so it must be the same before
+     * and after the change.
+     */
     private static String macroHeader(CommonHeaders common) {
         return Digest.of(common.toString()) + ".h";
     }
 
+    /** Adds the shell command that preprocesses one file, unless its output is cached. A failure leaves no output. */
     private void addJob(List<String> jobs, String command, String key) {
         if (!Files.exists(output(key))) {
             jobs.add(command
@@ -96,6 +105,10 @@ record Preprocessor(Make make, Path directory, String version) {
         }
     }
 
+    /**
+     * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files go first, so that
+     * each {@code .i} file there has one.
+     */
     private void run(List<String> jobs, String phase) throws IOException {
         Path unfinished = unfinished();
         make.runAll(jobs, phase);

@@ -25,16 +25,28 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds the versions of one series in their release's workspace. Makefiles, scripts and host programs run during a
- * build. So a series starts from a copy of the base's objects, and its own objects are reused only by a series that
- * would run the same code.
+ * Builds the kernels of one patch series, for {@link KernelBuilder}. A <em>version</em> is the base (the tree without
+ * the series) or the tree after one of the patches. To build one:
+ *
+ * <ol>
+ *   <li>{@link Jobs} computes its cache key. A kernel that is already cached is returned at once.
+ *   <li>The lock of the release's {@link Workspace} is taken, and a suitable {@link ObjectSet} is made active.
+ *   <li>The version's sources and config are put into the workspace ({@link #configure}).
+ *   <li>{@link Make} compiles what is out of date, and the kernel is stored in the cache.
+ * </ol>
+ *
+ * <p>A series is untrusted, and a build runs its Makefiles, scripts and host programs. So a series works on a copy of
+ * the base's objects. Another series may reuse that copy only if its build would run the same code, which the
+ * <em>lineage</em> digest tells ({@link Jobs#lineage}).
  */
 final class SeriesBuilds {
+    /** The start of the top Makefile. The groups are the major and minor version. */
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
+    /** A C file outside the directories of host programs. */
     private static final Pattern KERNEL_C_FILE = Pattern.compile("(?!scripts/|tools/).*\\.c");
 
-    /** The most edited files that are compiled without an estimate of the time. */
+    /** Up to this many files count as a small change, for which the build takes shortcuts. */
     private static final int FEW_FILES = 30;
 
     private final BuildCache cache;
@@ -43,21 +55,27 @@ final class SeriesBuilds {
     private final Series series;
     private final Workspace workspace;
     private final Jobs jobs;
+    /** The job that builds the base. */
     private final Job base;
     private final String lineage;
 
     /** A digest of what decides the objects, besides the sources and the config. */
-    private final String builder;
+    private final String toolsDigest;
 
+    /** The files that this run had to update in the base, because the workspace last held another tree. */
     private final Set<String> editedInBase = new TreeSet<>();
+    /** The cached result of {@link #hostTools()}. */
     private @Nullable Toolchain hostTools;
+    /** The error with which the base failed to compile, if it did. The series may still fix it. */
     private @Nullable CompileError brokenBase;
 
     /**
-     * A version in the workspace.
+     * A version whose sources and config are in the workspace, ready for make.
      *
-     * @param edited the files that have changed since its objects were last used
-     * @param sameRules whether the config is as it was then, and no file is gone
+     * @param make runs make on that version
+     * @param notes what the summary has to say about the config
+     * @param edited the files that have changed since the active objects were last used
+     * @param sameRules whether .config is unchanged since then, and no file was deleted
      */
     record Configured(Make make, List<String> notes, Set<String> edited, boolean sameRules) {}
 
@@ -68,7 +86,7 @@ final class SeriesBuilds {
         this.tools = tools;
         this.progress = progress;
         this.series = series;
-        String release = release(tree, series.base());
+        String release = readRelease(tree, series.base());
         workspace = new Workspace(cache, cache.use(BuildCache.Kind.WORKSPACES, release));
         if (!cache.root().toString().matches(Toolchain.KBUILD_PATH)) {
             throw new BadInput(
@@ -76,14 +94,14 @@ final class SeriesBuilds {
         }
         progress.phase("reading the tree");
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
-        builder = Digest.of(
+        toolsDigest = Digest.of(
                 Make.recipe(),
                 tools.compiler() + tools.flags() + tools.kbuildVariables(),
                 tools.version(),
                 tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
-        // Two requests can give one config, and differ in their notes or errors.
-        jobs = new Jobs(tree, disk, release, series, config, builder + Make.layoutRecipe() + config.user());
+        // The user's options are part of the key: two requests can give the same config, but different notes or errors.
+        jobs = new Jobs(tree, disk, release, series, config, toolsDigest + Make.layoutRecipe() + config.user());
         base = jobs.of(series.base(), "");
         lineage = jobs.lineage(base);
     }
@@ -92,7 +110,12 @@ final class SeriesBuilds {
         return series;
     }
 
-    private static String release(Path tree, Overlay version) throws IOException {
+    /**
+     * Returns a version's release, such as {@code 6.12}.
+     *
+     * @throws BadInput if the tree is not Linux, or is too old
+     */
+    private static String readRelease(Path tree, Overlay version) throws IOException {
         Matcher matcher =
                 RELEASE.matcher(Snapshot.read(tree, version, "Makefile").text());
         if (!matcher.find()) {
@@ -100,7 +123,8 @@ final class SeriesBuilds {
                     tree + ": is not the top of a Linux source tree: no Makefile has VERSION and PATCHLEVEL");
         }
         String release = matcher.group(1) + "." + matcher.group(2);
-        if (release.matches("[0-5]\\..*|6\\.0")) {
+        boolean isTooOld = release.matches("[0-5]\\..*|6\\.0");
+        if (isTooOld) {
             throw new BadInput(tree + ": found Linux " + release + ", expected 6.1 or newer");
         }
         return release;
@@ -115,26 +139,29 @@ final class SeriesBuilds {
     }
 
     /** Returns the cache directory of a job's kernel. The workspace's lock also guards this directory. */
-    private Path kernel(Job job) throws IOException {
+    private Path kernelDirectory(Job job) throws IOException {
         return cache.use(BuildCache.Kind.KERNELS, jobs.release() + "-" + job.key());
     }
 
+    /** Returns the base's input for Kconfig. */
     private String baseRequest() {
         return base.config().text(base.added());
     }
 
     private ObjectSet baseObjects() {
-        return workspace.base(builder, baseRequest());
+        return workspace.base(toolsDigest, baseRequest());
     }
 
+    /** Whether the workspace has a complete build of exactly this base. */
     private boolean hasBaseObjects() throws IOException {
         return baseObjects().get(State.BUILT).equals(base.key());
     }
 
     /**
-     * Does some work under the workspace's lock, unless its result is cached, possibly by the build that held the lock.
+     * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
+     * for the lock, since the build that holds it may produce that result.
      */
-    private void lockedUnless(BooleanSupplier cached, Directories.Work work) throws IOException {
+    private void runLockedUnlessCached(BooleanSupplier cached, Directories.Work work) throws IOException {
         Directories.Work ifStillNeeded = locked -> {
             if (!cached.getAsBoolean()) {
                 workspace.writerLock().awaitOrphans(progress);
@@ -152,7 +179,7 @@ final class SeriesBuilds {
 
     /** Does some work on a new copy of the base's objects, unless its result is cached. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
-        lockedUnless(cached, locked -> {
+        runLockedUnlessCached(cached, locked -> {
             hostTools();
             workspace.useScratch(baseObjects());
             work.fill(locked);
@@ -160,8 +187,8 @@ final class SeriesBuilds {
     }
 
     /**
-     * Compiles the series' files before the long build of the base. Once the base is built this does nothing, since the
-     * build of a series begins with those files anyway.
+     * Compiles the series' files before the long build of the base, so that the user sees an error in them early. If
+     * the base is already built this does nothing, since the build of a series begins with those files anyway.
      *
      * @throws BadInput if the files compile only without the series
      */
@@ -171,14 +198,15 @@ final class SeriesBuilds {
         if (series.patched().equals(series.base()) || hasBaseObjects()) {
             return;
         }
-        Path kernel = kernel(job(series.patched()));
-        lockedUnless(() -> isIntact(kernel), locked -> {
+        Path kernel = kernelDirectory(job(series.patched()));
+        runLockedUnlessCached(() -> isIntact(kernel), locked -> {
             if (isSmallRebase() || !compilesInBase(Set.of())) {
                 return;
             }
             try {
                 compileOnly(series.patched(), sources);
             } catch (BadInput e) {
+                // The series is to blame only if the same files compile without it.
                 if (compilesInBase(sources)) {
                     throw e;
                 }
@@ -186,7 +214,10 @@ final class SeriesBuilds {
         });
     }
 
-    /** Whether the base has few files to compile. A pass for early errors would then cost as much as it could save. */
+    /**
+     * Whether the base differs from the last one built in only a few C or assembly files. It then builds quickly, and
+     * an extra pass for early errors would not save time.
+     */
     private boolean isSmallRebase() throws IOException {
         if (baseObjects().get(State.BUILT).isEmpty()) {
             return false;
@@ -195,6 +226,7 @@ final class SeriesBuilds {
         return rebased.size() <= FEW_FILES && rebased.stream().allMatch(Jobs::isSource);
     }
 
+    /** Whether these files compile in the base. With no files, whether the base can generate its headers. */
     private boolean compilesInBase(Set<String> sources) throws IOException {
         try {
             compileOnly(series.base(), sources);
@@ -204,6 +236,7 @@ final class SeriesBuilds {
         }
     }
 
+    /** Compiles some files of a version. With no files, only builds the host tools and generated headers. */
     private void compileOnly(Overlay version, Set<String> sources) throws IOException {
         useObjects(version);
         Job job = job(version);
@@ -218,10 +251,10 @@ final class SeriesBuilds {
     /** Returns the kernel of a version, from the cache if possible. */
     Build build(Overlay version) throws IOException {
         Job job = job(version);
-        Path kernel = kernel(job);
+        Path kernel = kernelDirectory(job);
         AtomicInteger compiled = new AtomicInteger();
-        lockedUnless(() -> isIntact(kernel), locked -> {
-            useCurrentObjects(version);
+        runLockedUnlessCached(() -> isIntact(kernel), locked -> {
+            updateBaseAndUseObjects(version);
             compiled.set(compile(job));
         });
         return new Build(
@@ -233,8 +266,8 @@ final class SeriesBuilds {
     }
 
     /**
-     * Recompiles some files with full debug information, on a copy of the objects so that no later kernel depends on
-     * it.
+     * Compiles the C files below some paths again with full debug information, and links the patched kernel with them.
+     * This happens on a copy of the objects, so that no later kernel is affected.
      */
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
@@ -251,8 +284,8 @@ final class SeriesBuilds {
         }
         DebugInfo info =
                 new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
-        lockedUnless(() -> Files.exists(info.directory()), locked -> {
-            useCurrentObjects(series.patched());
+        runLockedUnlessCached(() -> Files.exists(info.directory()), locked -> {
+            updateBaseAndUseObjects(series.patched());
             if (!workspace.active().get(State.BUILT).equals(job.key())) {
                 compile(job);
             }
@@ -265,7 +298,8 @@ final class SeriesBuilds {
         return info;
     }
 
-    private void useCurrentObjects(Overlay version) throws IOException {
+    /** Activates the objects for a version. A series copies the base's objects, so these are updated first. */
+    private void updateBaseAndUseObjects(Overlay version) throws IOException {
         if (!version.equals(series.base()) && brokenBase == null && !hasBaseObjects()) {
             rebuildBase();
         }
@@ -282,17 +316,21 @@ final class SeriesBuilds {
         }
     }
 
+    /**
+     * Activates the set of objects from which a version is built. If the version changes headers, it starts from a copy
+     * in which the objects that the change does not affect count as up to date; see {@link HeaderObjects}.
+     */
     private void useObjects(Overlay version) throws IOException {
         progress.phase("copying objects");
         if (version.equals(series.base())) {
-            workspace.useBase(builder, baseRequest());
+            workspace.useBase(toolsDigest, baseRequest());
             return;
         }
         Optional<ObjectSet> withHeaders = hasBaseObjects()
                 ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
         if (withHeaders.isPresent()) {
-            // Each version of the series has reused objects of its own.
+            // Which objects are reused depends on this version's headers, so the set's key includes them.
             workspace.useSeries(
                     withHeaders.get(), Digest.of(lineage, jobs.executed(version).toString()), jobs.changed(version));
         } else {
@@ -310,7 +348,11 @@ final class SeriesBuilds {
         return checked;
     }
 
-    /** Puts a version's sources and config into the workspace, for the objects that are in use. */
+    /**
+     * Puts a version's sources and config into the workspace, for the active objects.
+     *
+     * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
+     */
     Configured configure(Job job, Set<String> strict) throws IOException {
         Make make = new Make(workspace, hostTools(), strict, progress);
         StateFiles.write(workspace.directory().resolve("description"), "workspace, last used for " + job.name());
@@ -324,23 +366,22 @@ final class SeriesBuilds {
         String before = StateFiles.read(config);
         List<String> notes =
                 new Configurator(make, job.config()).configure(job.sources().files(), job.added());
-        boolean same = before.equals(StateFiles.read(config))
-                && job.sources().files().keySet().containsAll(edited);
-        return new Configured(make, notes, edited, same);
+        boolean sameRules = before.equals(StateFiles.read(config)) && job.sources().files().keySet().containsAll(edited);
+        return new Configured(make, notes, edited, sameRules);
     }
 
     /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
     private int compile(Job job) throws IOException {
         try {
-            boolean complete = !workspace.active().get(State.BUILT).isEmpty();
+            boolean lastBuildCompleted = !workspace.active().get(State.BUILT).isEmpty();
             Configured version = configure(job, job.strict());
             Set<String> edited = version.edited();
-            boolean relink = complete && version.sameRules() && canRelink(edited);
-            int compiled = relink ? version.make().relink(edited) : image(job, version.make());
+            boolean relink = lastBuildCompleted && version.sameRules() && canRelink(edited);
+            int compiled = relink ? version.make().relink(edited) : buildImage(job, version.make());
             workspace.active().set(State.BUILT, job.key());
-            // Another run may be booting it.
-            if (!isIntact(kernel(job))) {
-                cache.publish(kernel(job), directory -> storeKernel(job, version, directory));
+            // An intact kernel in the cache is not replaced, as another run may be booting it.
+            if (!isIntact(kernelDirectory(job))) {
+                cache.publish(kernelDirectory(job), directory -> storeKernel(job, version, directory));
             }
             return compiled;
         } catch (CompileError e) {
@@ -353,8 +394,9 @@ final class SeriesBuilds {
     }
 
     /**
-     * Whether these edits need no walk over all Makefiles: each file is merely compiled, or is left out by the config,
-     * as most files of a rebase are. {@link Make#relink} notices if a host program reads one.
+     * Whether {@link Make#relink} can replace a whole make after these edits. Each edited file must be a C file that is
+     * either only compiled into the kernel, or left out by the config and included by no other file.
+     * {@link Make#relink} itself notices if a host program reads one.
      */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {
@@ -370,23 +412,27 @@ final class SeriesBuilds {
                 && Collections.disjoint(others, records.inputs(records.targets(tools)));
     }
 
-    /** Runs a whole make. If few objects use the changed headers, a pass for early errors would not pay. */
-    private int image(Job job, Make make) throws IOException {
-        List<String> users = workspace
+    /**
+     * Builds the Image with a whole make, and returns the number of files compiled. Normally a first pass looks for
+     * early errors. It is skipped if {@link HeaderObjects} has found that only a few objects need compiling.
+     */
+    private int buildImage(Job job, Make make) throws IOException {
+        List<String> objectsToCompile = workspace
                 .active()
                 .get(State.REASONS)
                 .lines()
                 .map(line -> line.split("\\.o: ")[0])
                 .toList();
-        return users.isEmpty() || users.size() > FEW_FILES ? make.image(suspects(job)) : make.imageInOnePass(users);
+        return objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES ? make.image(likelyBrokenFiles(job)) : make.imageInOnePass(objectsToCompile);
     }
 
+    /** Whether a path is a C or assembly file, and its object is among the active ones. */
     private boolean hasObject(String path) {
         return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(path.replaceFirst(".$", "o")));
     }
 
-    /** The files that are most likely not to compile. */
-    private Set<String> suspects(Job job) {
+    /** Returns the files that are most likely to have an error, which make compiles first. */
+    private Set<String> likelyBrokenFiles(Job job) {
         Set<String> suspects = new TreeSet<>(job.strict());
         CompileError broken = brokenBase;
         if (broken != null) {
@@ -397,6 +443,7 @@ final class SeriesBuilds {
         return suspects;
     }
 
+    /** Copies the kernel that was just built into a directory, with all that {@link Build} reads. */
     private void storeKernel(Job job, Configured configured, Path directory) throws IOException {
         Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
         Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));

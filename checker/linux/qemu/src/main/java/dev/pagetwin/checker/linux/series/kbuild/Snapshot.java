@@ -30,8 +30,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The sources of one version: the user's tree without its build products, plus an overlay. Only reads the tree. */
+/**
+ * The sources of one version of the kernel: the user's tree without its build products, plus an {@link Overlay} of the
+ * files that a series changes. Its digest is the main part of a kernel's cache key. The tree is only read.
+ *
+ * <p>Hashing a whole tree takes long. So the tree is listed once, with a <em>stamp</em> for each file: its inode, size
+ * and ctime, which every edit changes. The <em>index</em> directory remembers the digest that belongs to each stamp,
+ * and only files with a new stamp are hashed. All versions of a series share one listing; see {@link #with}.
+ */
 public final class Snapshot {
+    /** The suffixes of files that a build or a patch tool has made. */
     private static final Set<String> PRODUCT_SUFFIXES = Set.of(
             "o", "a", "s", "i", "ko", "mod", "dtb", "dtbo", "order", "gcno", "dwo", "su", "lst", "pyc", "orig", "rej");
     /** Generated files for which kbuild leaves no .cmd file. */
@@ -46,10 +54,16 @@ public final class Snapshot {
             "signing_key.pem",
             "dtbs-list");
 
-    /** A third of a tree's files, which no arm64 Image is made from. Kconfig files and tables there are still read. */
+    /**
+     * The files that no arm64 Image is made from, a third of the tree: documentation, selftests, perf, and the code of
+     * other architectures. Kconfig files and tables in those places are still read.
+     */
     private static final Pattern UNUSED =
             Pattern.compile("Documentation/(?!Kconfig).*|tools/(testing/selftests|perf)/.*"
                     + "|arch/(?!arm64/)[^/]+/boot/dts/.*\\.dts.?|arch/(?!arm)[^/]+/.*\\.[chS]");
+
+    /** The stamp of a file that is younger than this is not trusted. */
+    private static final int RECENT_SECONDS = 2;
 
     private static final int FILES_PER_COMMAND = 1000;
 
@@ -57,10 +71,14 @@ public final class Snapshot {
     private final Overlay overlay;
     private final Path index;
     private final BuildProgress progress;
+    /** The output of {@link #list}. */
     private final String listing;
     private final String listingDigest;
+    /** The snapshot of the tree without an overlay, or null if this is that snapshot. */
     private final @Nullable Snapshot disk;
+    /** The cached result of {@link #files()}. */
     private @Nullable SortedMap<String, String> files;
+    /** The cached result of {@link #sourceStamps()}. */
     private @Nullable Map<String, String> sourceStamps;
 
     /**
@@ -97,17 +115,20 @@ public final class Snapshot {
         return new Snapshot(disk == null ? this : disk, other);
     }
 
-    /** Lists a stamp and a path for each file. The stamp holds the ctime, which every edit changes. */
+    /** Runs find, and returns a stamp and a path for each file, each followed by a NUL. */
     private static String list(Path tree, Path scratch) throws IOException {
         List<String> command = new ArrayList<>(List.of("find", "-H"));
         try (Stream<Path> top = Files.list(tree)) {
             top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
         }
-        // A very recent file could change again within one tick of its clock, so its stamp is made unique.
-        String expression = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o"
-                + " ( -type f -o -type l ) -printf %i:%s:%C@ ( ! -newerct @"
-                + (Instant.now().getEpochSecond() - 2)
-                + " -o -printf :" + UUID.randomUUID() + " ) -printf \\0%p\\0";
+        String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
+        String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
+        // A very recent file could change again within one tick of its ctime. So its stamp gets a random suffix, and no
+        // later run trusts its digest.
+        long recent = Instant.now().getEpochSecond() - RECENT_SECONDS;
+        String markRecent = "( ! -newerct @" + recent + " -o -printf :" + UUID.randomUUID() + " )";
+        String printPath = "-printf \\0%p\\0";
+        String expression = String.join(" ", skipGenerated, printStamp, markRecent, printPath);
         command.addAll(List.of(expression.split(" ")));
         Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, Duration.ofMinutes(30));
         if (!result.succeeded()) {
@@ -122,8 +143,8 @@ public final class Snapshot {
      * @param exists tells which other paths the tree has
      */
     public static boolean isProduct(String path, Predicate<String> exists) {
-        int start = path.lastIndexOf('/') + 1;
-        String name = path.substring(start);
+        int nameStart = path.lastIndexOf('/') + 1;
+        String name = path.substring(nameStart);
         return name.startsWith(".")
                 || name.endsWith("~")
                 || name.endsWith(".mod.c")
@@ -133,7 +154,8 @@ public final class Snapshot {
                 || TreeFiles.isOutput(path, exists)
                 || PRODUCT_NAMES.contains(name)
                 || PRODUCT_SUFFIXES.contains(name.substring(name.lastIndexOf('.') + 1))
-                || exists.test(path.substring(0, start) + "." + name + ".cmd");
+                // kbuild leaves a file .NAME.cmd beside most files that it generates.
+                || exists.test(path.substring(0, nameStart) + "." + name + ".cmd");
     }
 
     /** Returns a digest of all sources, which does not depend on where the tree is. */
@@ -147,7 +169,7 @@ public final class Snapshot {
         return digest;
     }
 
-    /** The digest of each file, by path. */
+    /** Returns the digest of each source file, by path. A digest starts with a letter for the kind of file. */
     SortedMap<String, String> files() throws IOException {
         if (files != null) {
             return files;
@@ -174,7 +196,7 @@ public final class Snapshot {
                 unknown.add(path);
             }
         });
-        Map<String, String> freshByPath = digests(unknown);
+        Map<String, String> freshByPath = hashFiles(unknown);
         Map<String, String> byStamp = new HashMap<>(2 * stampByPath.size());
         SortedMap<String, String> byPath = new TreeMap<>();
         for (Map.Entry<String, String> file : stampByPath.entrySet()) {
@@ -182,6 +204,7 @@ public final class Snapshot {
             String path = file.getKey();
             String digest = freshByPath.containsKey(path) ? freshByPath.get(path) : knownByStamp.get(file.getValue());
             if (digest == null) {
+                // A symbolic link, or a file that sha256sum could not read.
                 digest = digest(read(tree, Overlay.NONE, path));
             }
             byStamp.put(file.getValue(), digest);
@@ -214,8 +237,11 @@ public final class Snapshot {
         return sources;
     }
 
-    /** Hashes regular files, and leaves out the unreadable ones. sha256sum is several times as fast as a cold JVM. */
-    private Map<String, String> digests(List<String> paths) {
+    /**
+     * Hashes regular files, and returns their digests by path. Unreadable files are left out. This runs sha256sum,
+     * which is several times as fast as a cold JVM.
+     */
+    private Map<String, String> hashFiles(List<String> paths) {
         Map<String, String> digests = new HashMap<>();
         for (int from = 0; from < paths.size(); from += FILES_PER_COMMAND) {
             progress.checkStop();
@@ -248,14 +274,17 @@ public final class Snapshot {
      */
     Overlay.Entry read(String path) throws IOException {
         Overlay.Entry entry = read(tree, overlay, path);
-        // Hashing a whole tree again would cost more than copying it.
+        // The stamp is checked first, since hashing every file again would cost more than copying it.
         if (!hasListedStamp(path) && !digest(entry).equals(files().get(path))) {
             throw new BadInput(tree.resolve(path) + ": changed while the tree was being read; run the command again");
         }
         return entry;
     }
 
-    /** Whether a file of the tree still has the stamp that {@link #list} gave it. A very recent file never has. */
+    /**
+     * Whether a file of the tree still has the stamp that {@link #list} gave it. Always false for a file that was very
+     * recent then.
+     */
     boolean hasListedStamp(String path) {
         try {
             Map<String, Object> stat =
@@ -274,8 +303,9 @@ public final class Snapshot {
     }
 
     /**
-     * Returns a file of the overlay, or else of the tree as it is now.
+     * Returns a file of the overlay, or else of the tree as it is now. A missing file has the kind {@code DELETED}.
      *
+     * @throws IOException if the file cannot be read
      * @throws BadInput for a symbolic link that leaves the tree
      */
     public static Overlay.Entry read(Path tree, Overlay overlay, String path) throws IOException {

@@ -21,14 +21,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * A workspace's copy of the kernel sources. Hard links would let the user's edits into a running build.
+ * Keeps a workspace's copy of the kernel sources equal to the version that is being built. The files are real copies,
+ * as hard links would let the user's edits into a running build.
  *
- * <p>A manifest maps each path to a stamp: the file's digest, a plus if it is compiled without the precompiled header,
- * and its modification time. The copy has a manifest of what is on disk, and each object set has one of what make last
- * saw.
+ * <p>make decides by modification times, and several {@link ObjectSet}s share this one copy. So each set has a
+ * <em>manifest</em> of the sources as its make last saw them, and an unchanged file gets its old time back when the set
+ * becomes active again. The copy has a manifest too, of what is on disk now.
+ *
+ * <p>A manifest maps each path to a <em>stamp</em>: the file's digest, then a plus if it is compiled without the
+ * precompiled header (else a space), then a space and its modification time in microseconds.
  */
 public record SourceCopy(Workspace workspace, BuildProgress progress) {
-    /** The time of the sources in a new set, in microseconds. All sets use the same, so that switching is cheap. */
+    /**
+     * The time of the sources in a new set. All sets use the same, so that a switch between them rewrites few files.
+     */
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
     /**
@@ -42,7 +48,8 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     Set<String> sync(Snapshot snapshot, Set<String> strict) throws IOException {
         ObjectSet set = workspace.active();
         Map<String, String> oldStamps = StateFiles.readMap(set.file(State.MANIFEST));
-        // This write also yields the file system's present time, which lags behind the clock.
+        // The set's last build is no longer valid. The time of this write serves as the present time, because the file
+        // system's clock lags behind the JVM's.
         set.set(State.BUILT, "");
         long now = oldStamps.isEmpty()
                 ? LONG_AGO
@@ -50,14 +57,15 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         Map<String, String> stamps = new HashMap<>(2 * oldStamps.size());
         Set<String> edited = new TreeSet<>();
         snapshot.files().forEach((path, digest) -> {
-            String content = digest + (strict.contains(path) ? "+" : " ");
+            String stampPrefix = digest + (strict.contains(path) ? "+" : " ");
             String stamp = oldStamps.remove(path);
-            if (stamp == null || !stamp.startsWith(content)) {
+            if (stamp == null || !stamp.startsWith(stampPrefix)) {
                 edited.add(path);
-                stamp = content + " " + now;
+                stamp = stampPrefix + " " + now;
             }
             stamps.put(path, stamp);
         });
+        // The paths that are left over were deleted.
         edited.addAll(oldStamps.keySet());
         StateFiles.writeMap(set.file(State.MANIFEST), stamps);
         rewrite(snapshot, stamps);
@@ -78,9 +86,11 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return paths;
     }
 
+    /** Writes and deletes files until the copy matches these stamps. */
     private void rewrite(Snapshot snapshot, Map<String, String> stamps) throws IOException {
         TreeSet<String> outdated = outdatedPaths(snapshot, stamps);
-        // After an interruption the next run must not trust these files. Of two entries for a path, the later counts.
+        // Mark these files as unknown first, so that the next run does not trust them after an interruption. Appending
+        // is enough, since the last entry for a path counts.
         String unknown = outdated.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
         StateFiles.write(manifest(), StateFiles.read(manifest()) + unknown);
         Files.createDirectories(workspace.source());
@@ -103,7 +113,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         TreeSet<String> outdated = new TreeSet<>();
         for (Map.Entry<String, String> file : stamps.entrySet()) {
             if (!file.getValue().equals(onDisk.remove(file.getKey()))) {
-                requireDistinct(file.getKey(), snapshot.files());
+                requireNoClash(file.getKey(), snapshot.files());
                 outdated.add(file.getKey());
             }
         }
@@ -111,6 +121,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return outdated;
     }
 
+    /** Writes those of the paths that the version has, each with the time in its stamp. */
     private void copyFiles(Set<String> paths, Snapshot snapshot, Map<String, String> stamps) throws IOException {
         Set<Path> createdDirectories = new HashSet<>();
         for (String path : paths) {
@@ -134,8 +145,8 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return FileTime.from(Long.parseLong(stamp.substring(stamp.lastIndexOf(' ') + 1)), TimeUnit.MICROSECONDS);
     }
 
-    /** Refuses a path that would be written over a directory or through a link, which the manifest could not follow. */
-    private static void requireDistinct(String path, SortedMap<String, String> files) {
+    /** Refuses a path that is also a directory of the version, or that lies below one of its files or links. */
+    private static void requireNoClash(String path, SortedMap<String, String> files) {
         boolean clashes =
                 !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
         for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {
@@ -146,6 +157,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         }
     }
 
+    /** Resolves a path in the copy, and refuses it if it leads outside, even through a symbolic link. */
     private Path resolveInside(String path) throws IOException {
         Path file = workspace.source().resolve(path).normalize();
         if (!Directories.parent(file).toFile().getCanonicalFile().toPath().startsWith(workspace.source())) {
@@ -154,7 +166,11 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return file;
     }
 
-    /** Writes a source file or symbolic link into an existing directory. */
+    /**
+     * Writes a source file or symbolic link into an existing directory.
+     *
+     * @throws IOException if the file cannot be written
+     */
     public static void write(Path file, Overlay.Entry entry) throws IOException {
         // A dangling link may still be here.
         Files.deleteIfExists(file);

@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
  * @param code the source line that gcc quotes, or empty
  */
 public record Warning(String object, String text, String code) {
+    /** A warning of gcc. The groups are its line, and the source that it quotes on the next line, if any. */
     private static final Pattern PRINTED = Pattern.compile("(?m)^(\\S+: warning: .*)(?:\n *\\d+ \\|(.*))?");
 
     /** The warnings in the compiler's output for an object. */
@@ -44,8 +45,8 @@ public record Warning(String object, String text, String code) {
     }
 
     /**
-     * Returns the new warnings. Each old warning cancels one with the same file and message, preferably one that also
-     * quotes the same code.
+     * Returns the warnings in {@code after} that are new. A patch moves lines, so positions are ignored: each old
+     * warning cancels one with the same file and message, preferably one that also quotes the same code.
      */
     static List<Warning> added(List<Warning> before, List<Warning> after) {
         List<Warning> added = new ArrayList<>(after);

@@ -15,14 +15,28 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A private copy of the sources, with sets of objects that take turns in one object directory. The caller holds its
- * lock.
+ * The directory in which the kernels of one Linux release are built. The caller holds its lock.
  *
- * <p>The base is trusted: it has a set for each config, and kbuild decides what another base makes out of date. A
- * series can run any command, so it works on a copy, and cannot see the other sets.
+ * <pre>
+ * source/      a private copy of the sources (see SourceCopy)
+ * objects/     make's output directory, with the objects of the active set
+ * active       the name of that set
+ * sets/NAME/   the state of each ObjectSet, and its objects while it is not active
+ * </pre>
+ *
+ * <p>The sets take turns in {@code objects/}, so that all are built under the same path. They are:
+ *
+ * <ul>
+ *   <li>{@code base-*}, one for each config. The base (the tree without the series) is trusted, so these sets are kept,
+ *       and kbuild decides what another base makes out of date.
+ *   <li>{@code series}, a copy for the patched kernels. A series can run any command during its build, so it must not
+ *       see the other sets.
+ *   <li>{@code headers} for {@link HeaderObjects}, and {@code scratch} for work whose objects are thrown away.
+ * </ul>
  */
 record Workspace(BuildCache cache, Path directory) {
 
+    /** The most base sets that are kept. The oldest are deleted. */
     private static final int MAX_CONFIGS = 4;
 
     Path source() {
@@ -46,11 +60,12 @@ record Workspace(BuildCache cache, Path directory) {
         return new WriterLock(directory.resolve("writers"));
     }
 
+    /** The directory for precompiled headers, which exists only while make runs. */
     Path precompiled() {
         return directory.resolve("precompiled");
     }
 
-    /** The base's sources after the preprocessor, as far as a change to a header has needed them. */
+    /** The directory that caches the base's preprocessed sources, for {@link HeaderObjects}. */
     Path preprocessed() {
         return directory.resolve("preprocessed");
     }
@@ -65,29 +80,35 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("make.log");
     }
 
-    private ObjectSet set(String name) {
+    private ObjectSet namedSet(String name) {
         return new ObjectSet(directory.resolve("sets").resolve(name));
     }
 
-    /** The set of a base. {@code builder} is a digest of the tools, and {@code request} the input of Kconfig. */
+    /**
+     * Returns the set of a base with one config.
+     *
+     * @param builder a digest of the tools that build it
+     * @param request the input of Kconfig
+     */
     ObjectSet base(String builder, String request) {
-        return set("base-" + builder + "-" + Digest.of(request));
+        return namedSet("base-" + builder + "-" + Digest.of(request));
     }
 
     /** The set that {@link HeaderObjects} makes. */
     ObjectSet headerSet() {
-        return set("headers");
+        return namedSet("headers");
     }
 
     /** The set that is in {@link #objects}. */
     ObjectSet active() throws IOException {
-        return set(StateFiles.read(directory.resolve("active")));
+        return namedSet(StateFiles.read(directory.resolve("active")));
     }
 
     /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
     void useBase(String builder, String request) throws IOException {
-        park();
-        set("series").set(State.LINEAGE, "");
+        deactivate();
+        // The base's objects may change now, so the next series must take a new copy.
+        namedSet("series").set(State.LINEAGE, "");
         ObjectSet wanted = base(builder, request);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
@@ -123,25 +144,30 @@ record Workspace(BuildCache cache, Path directory) {
         return nearest;
     }
 
-    /** The number of lines that only one of the texts has. */
+    /** Returns the number of lines that only one of two texts has, given that neither repeats a line. */
     private static long distance(String first, String second) {
-        return 2 * (first + second).lines().distinct().count()
-                - (first + second).lines().count();
+        long total = (first + second).lines().count();
+        long shared = total - (first + second).lines().distinct().count();
+        return total - 2 * shared;
     }
 
     /**
-     * Switches to the objects of a series. The previous series' objects are reused if it had the same lineage and
-     * changed some of the same files. Otherwise a new copy of the base's objects leaves less to compile.
+     * Switches to the objects of a series. The previous series' objects are kept if it had the same lineage and changed
+     * some of the same files. Otherwise a new copy of the base's objects leaves less to compile.
+     *
+     * @param lineage a digest of the code that the series' build may run; see {@link Jobs#lineage}
+     * @param changed the files in which the series differs from the base
      */
     void useSeries(ObjectSet base, String lineage, Set<String> changed) throws IOException {
-        park();
-        ObjectSet series = set("series");
+        deactivate();
+        ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // A file that is changed back would be compiled, where a new copy may reuse its object.
+        // If the previous series changed a file that this one does not, make would compile it again. A new copy may
+        // instead reuse its object, and the kernel should not depend on which series came before.
         boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
-        if (!series.get(State.LINEAGE).equals(lineage)
-                || changedBefore.stream().noneMatch(changed::contains)
-                || dependsOnHistory) {
+        boolean sameLineage = series.get(State.LINEAGE).equals(lineage);
+        boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
+        if (!sameLineage || !sharesFiles || dependsOnHistory) {
             copy(base, series);
             series.set(State.LINEAGE, lineage);
         }
@@ -151,18 +177,18 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** Switches to a new copy of the base's objects, from which no kernel will be taken. */
     void useScratch(ObjectSet base) throws IOException {
-        useCopy(base, set("scratch"));
+        useCopy(base, namedSet("scratch"));
     }
 
     /** Replaces a set by a copy of another, and switches to it. */
     void useCopy(ObjectSet original, ObjectSet set) throws IOException {
-        park();
+        deactivate();
         copy(original, set);
         activate(set);
     }
 
     /** Moves the active objects back into their set's directory. */
-    private void park() throws IOException {
+    private void deactivate() throws IOException {
         // The last build may have been killed.
         sanitize();
         if (Files.exists(objects())) {
@@ -189,13 +215,15 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /**
-     * Leaves only plain files and directories of a build, so that we follow no link of its making out of the sandbox.
+     * Deletes everything but plain files and directories from a build's output, and resets its permissions. Otherwise a
+     * build could leave a symbolic link that pagetwin would follow outside the sandbox.
      */
     void sanitize() throws IOException {
         shell("for d in objects precompiled; do"
                 + " if [ -d $d ]; then chmod -R u+rwX,ug-s $d; find $d ! -type d ! -type f -delete; fi; done");
     }
 
+    /** Runs a shell script in the workspace, under the {@link WriterLock}. */
     private void shell(String script) throws IOException {
         List<String> command = new ArrayList<>(writerLock().commandPrefix());
         command.addAll(List.of("sh", "-ec", script));

@@ -22,9 +22,10 @@ public final class Bisection {
     }
 
     /**
-     * The patches whose lines ran. They choose the versions to test, and prove nothing.
+     * The patches that are suspected because their lines ran in the failing test. The hint only guides which versions
+     * are tested first, and proves nothing.
      *
-     * @param where such as {@code in the last call}
+     * @param where says where the lines ran, such as {@code in the last call}
      */
     public record Hint(Set<Integer> patches, String where) {
         public static final Hint NONE = new Hint(Set.of(), "");
@@ -33,7 +34,9 @@ public final class Bisection {
     private final List<Series.Patch> patches;
     private final Hint hint;
     private final Set<Integer> untestable = new HashSet<>();
+    /** The latest version that is known to be good. */
     private int good;
+    /** The earliest version that is known to be bad. */
     private int bad;
 
     /** {@code patches} has at least one element. */
@@ -65,7 +68,10 @@ public final class Bisection {
                 .toList();
     }
 
-    /** The version that halves the suspects, or without any the remaining patches. Empty when no test is left. */
+    /**
+     * Returns the version to test next, or empty if no test can narrow the search. It is the usable version nearest to
+     * the middle suspect or, without suspects, to the middle of the remaining patches.
+     */
     public OptionalInt next() {
         List<Integer> suspects = suspects();
         int middle = suspects.isEmpty() ? (good + bad) / 2 : suspects.get((suspects.size() - 1) / 2);
@@ -77,7 +83,7 @@ public final class Bisection {
                 .findFirst();
     }
 
-    /** Says what the tests so far have shown, and then what the hint suggests. */
+    /** Returns the guilty patch if the tests have found it. Otherwise it names the remaining range and its suspects. */
     public Culprit culprit() {
         if (bad == good + 1) {
             return new Culprit(bad - 1, name(bad));

@@ -11,27 +11,45 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Separates a {@link Diff} from the prose around it. GNU patch skips whatever it does not recognise, so a damaged diff
- * would be tested with only some of its changes. This parser refuses prose that is evidently the remains of a diff.
+ * Separates a {@link Diff} from the prose around it, such as a commit message or a signature.
+ *
+ * <p>GNU patch skips whatever it does not recognise, so a diff that a mailer has damaged would be tested with only some
+ * of its changes. This parser therefore goes through the text line by line:
+ *
+ * <ul>
+ *   <li>File headers and complete hunks are accepted, and become the input for GNU patch.
+ *   <li>Prose that is evidently the remains of a diff is refused with a {@link BadInput}.
+ *   <li>Prose that only might be a lost change is a <em>stray</em>, which is reported in a note.
+ *   <li>All other prose is skipped.
+ * </ul>
+ *
+ * <p>The patterns are matched at the start of a line, and each line includes its newline.
  */
 final class DiffParser {
+    /** The header of a hunk in the format of {@code diff -c}, such as {@code *** 1,5 ****}. */
     static final String CONTEXT_HUNK = "\\*\\*\\* \\d+(,\\d+)? \\*\\*\\*\\*";
 
+    /** An intact hunk header, such as {@code @@ -1,3 +1,4 @@}. */
     private static final Pattern HUNK = Pattern.compile("@@ -\\d{1,9}(,\\d{1,9})? \\+\\d{1,9}(,\\d{1,9})? @@");
 
-    /** A hunk header, intact or not. The {@code @@} lines of a Coccinelle script have no ranges. */
+    /** What is left of a damaged hunk header. Coccinelle's {@code @@} lines have no numbers, and do not match. */
     private static final Pattern HUNK_REMAINS = Pattern.compile("@+ *[-+]?\\d+[, ].*\\d|@@+ *-|[-+\\d, ]*\\d @@");
 
+    /** The lines that may follow {@code diff --git}. */
     private static final Pattern GIT_METADATA = Pattern.compile(
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
 
     /** An index line for a change of contents: neither side is git's empty blob, by SHA-1 or SHA-256. */
     private static final Pattern CONTENT_INDEX = Pattern.compile("index (?!.*\\b(e69de29|473a0f4))");
 
+    /** The lines with which a file's changed contents may begin. */
     private static final Pattern CONTENT_START =
             Pattern.compile("--- |\\+\\+\\+ |Index: |GIT binary patch|Binary files ");
+    /** Any line that names the file of a diff. */
     private static final Pattern FILE_HEADER = Pattern.compile("Index: |diff |--- |\\+\\+\\+ ");
+    /** A {@code +++} line whose path has a directory. */
     private static final Pattern NEW_FILE_HEADER = Pattern.compile("\\+\\+\\+ \\S*/");
+    /** A command of an ed script or of a plain diff, such as {@code 12,14c12}. */
     private static final Pattern ED_COMMAND = Pattern.compile("\\d+(,\\d+)?[acdi][\\d,]*\\s*$");
 
     /** The start of a signature, a MIME part or the description of another patch. */
@@ -40,16 +58,28 @@ final class DiffParser {
     /** The heading of an indented comparison with an earlier version, as git format-patch adds it. */
     private static final Pattern COMPARISON = Pattern.compile("(Interdiff|Range-diff)( against .*)?:\\s*$");
 
+    /** Prose that starts with a plus or minus: an item of a list, or a signature such as {@code -Andrew}. */
     private static final Pattern BULLET_OR_NAME = Pattern.compile("[-+] \\w|-\\p{Alpha}+\\s*$");
 
     /** A line of a diffstat whose path is neither shortened nor renamed. */
     private static final Pattern DIFFSTAT = Pattern.compile(" (\\w[\\w./-]*) +\\| +\\d+ [-+]+\\s*$");
 
+    /** A path in double quotes with C escapes, as git writes unusual names. */
     private static final String QUOTED = "\"([^\"\\\\]|\\\\[0-3tn\"\\\\])*+\"";
+    /** A word of a {@code diff --git} line. */
     private static final Pattern WORD = Pattern.compile(QUOTED + "|\\S+");
 
     /** A file's name in a header. Only a name that ends in a tab may hold spaces. */
     private static final Pattern NAME = Pattern.compile(QUOTED + "|\\S[^\t]*(?=\t)|\\S+");
+
+    /** A line of a range-diff or an interdiff: it is indented or blank, or pairs two commits, as "1: ..." does. */
+    private static final String COMPARISON_LINE = "(?s)(\\s|\\d+: |-+: ).*";
+
+    /** A line with a leading plus or minus, other than a {@code ---} header. */
+    private static final String ADDED_OR_DELETED_LINE = "(?s)(?!--- )[-+].*";
+
+    /** An indented line that is not blank, as the context lines of a hunk are. */
+    private static final String CONTEXT_LINE = "(?s)[ \t]+\\S.*";
 
     /** Where a line of prose stands, which decides what a leading plus or minus means. */
     private enum Place {
@@ -62,17 +92,20 @@ final class DiffParser {
     }
 
     private final String original;
+    /** The number of the text's first line in the user's file, for messages; 0 if unknown. */
     private final int firstLine;
     private final List<String> lines;
+    /** The headers and hunks so far. */
     private final StringBuilder accepted = new StringBuilder();
     private final Set<String> paths = new TreeSet<>();
     private final List<String> strays = new ArrayList<>();
 
     /** The files that a diffstat names. */
-    private final Set<String> announced = new TreeSet<>();
+    private final Set<String> diffstatPaths = new TreeSet<>();
 
     private Place place = Place.MESSAGE;
     private boolean binary;
+    /** The index of the current line. */
     private int position;
 
     DiffParser(String original, int firstLine) {
@@ -86,8 +119,7 @@ final class DiffParser {
             unindent();
             if (current().startsWith("diff --git ")) {
                 readGitHeader();
-            } else if (startsWith(NEW_FILE_HEADER)
-                    || current().startsWith("+++ ") && line(position + 1).startsWith("@@")) {
+            } else if (isAtFileHeader()) {
                 readFile();
             } else if (startsWith(COMPARISON)) {
                 skipComparison();
@@ -95,24 +127,31 @@ final class DiffParser {
                 skipProse();
             }
         }
-        // People edit a patch and leave its diffstat, so this is worth only a note.
-        announced.removeAll(paths);
-        announced.forEach(path -> strays.add("the diffstat of " + path + ", which has no diff"));
+        // A file in the diffstat may have lost its diff. But people also edit a patch and leave the diffstat, so this
+        // is only a note.
+        diffstatPaths.removeAll(paths);
+        diffstatPaths.forEach(path -> strays.add("the diffstat of " + path + ", which has no diff"));
         return new Diff(binary ? original : accepted.toString(), binary, paths, strays);
+    }
+
+    /** Whether the current line is the {@code +++} line of a diff: it has a directory, or a hunk follows it. */
+    private boolean isAtFileHeader() {
+        return startsWith(NEW_FILE_HEADER) || (current().startsWith("+++ ") && line(position + 1).startsWith("@@"));
     }
 
     /** Removes the indentation of a diff that starts here and is indented as a whole, as GNU patch does. */
     private void unindent() {
         String header = current().stripLeading();
         String indent = current().substring(0, current().length() - header.length());
-        if (indent.isEmpty() || !header.startsWith("--- ") && !header.startsWith("diff --git ")) {
+        boolean startsDiff = header.startsWith("--- ") || header.startsWith("diff --git ");
+        if (indent.isEmpty() || !startsDiff) {
             return;
         }
         if (place == Place.MESSAGE
                 && lines.stream()
                         .skip(position)
                         .anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt())) {
-            // Above a diff that is not indented, this one is a quotation.
+            // A diff without indentation follows, so this one is only quoted in the commit message.
             return;
         }
         for (int i = position; i < lines.size() && (line(i).startsWith(indent) || line(i).isBlank()); i++) {
@@ -120,6 +159,10 @@ final class DiffParser {
         }
     }
 
+    /**
+     * Reads a {@code diff --git} line and its metadata. Hunks must follow, unless the metadata shows that the contents
+     * stay the same or are empty, as for a rename or a change of mode.
+     */
     private void readGitHeader() {
         WORD.matcher(current()).results().skip(2).map(MatchResult::group).forEach(this::addPath);
         acceptLine();
@@ -159,6 +202,7 @@ final class DiffParser {
         accepted.append(header);
     }
 
+    /** Records a header's path without its quotes and its first component, as {@code patch -p1} reads it. */
     private void addPath(String word) {
         String name =
                 word.matches(QUOTED) ? word.substring(1, word.length() - 1).translateEscapes() : word;
@@ -167,6 +211,7 @@ final class DiffParser {
         }
     }
 
+    /** Reads a hunk, and checks that it has as many old and new lines as its header says. */
     private void readHunk() {
         String expected = "a line of the hunk " + current().strip();
         Series.Hunk ranges = Versions.hunk(current());
@@ -206,46 +251,58 @@ final class DiffParser {
         }
     }
 
+    /** Skips a range-diff or an interdiff, which compares the patch with an earlier version and is no part of it. */
     private void skipComparison() {
         do {
             position++;
-        } while (position < lines.size() && current().matches("(?s)(\\s|\\d+: |-+: ).*"));
+        } while (position < lines.size() && current().matches(COMPARISON_LINE));
     }
 
+    /** Skips one line that is no part of a diff, after checking that it is not the remains of one. */
     private void skipProse() {
         refuseOtherFormats();
-        String text = current().strip();
-        if (startsWith(HUNK)) {
-            throw unexpected("a file header or the last line of a hunk before it");
-        }
-        if (startsWith(HUNK_REMAINS)
-                || place == Place.NEXT_TO_HUNK && text.contains("@@")
-                || place == Place.BELOW_HUNK && text.startsWith("@@ -")) {
-            throw unexpected("a hunk header such as @@ -1,3 +1,4 @@");
-        }
-        if (place != Place.MESSAGE
-                && current().startsWith("--- a/")
-                && !line(position + 1).startsWith("+++ ")) {
-            position++;
-            throw unexpected("the +++ line of a file header");
-        }
+        refuseDamagedHeaders();
         Matcher diffstat = DIFFSTAT.matcher(current());
         if (diffstat.lookingAt()) {
-            announced.add(String.valueOf(diffstat.group(1)));
+            diffstatPaths.add(String.valueOf(diffstat.group(1)));
         }
+        String text = current().strip();
+        // A line with a leading space may be an empty context line, and so does not end the hunk's neighbourhood.
+        boolean isEmptyLine = text.isEmpty() && !current().startsWith(" ");
         if (startsWith(END_OF_DIFF) && !startsWith(FILE_HEADER)) {
             place = Place.MESSAGE;
-        } else if (place == Place.NEXT_TO_HUNK && text.isEmpty() && !current().startsWith(" ")) {
+        } else if (place == Place.NEXT_TO_HUNK && isEmptyLine) {
             place = Place.BELOW_HUNK;
-        } else if (place != Place.MESSAGE && current().matches("(?s)(?!--- )[-+].*")) {
+        } else if (place != Place.MESSAGE && current().matches(ADDED_OR_DELETED_LINE)) {
             judgeChangeOutsideHunk();
         } else if (text.startsWith("@@ -") || text.matches("Only in \\S+: \\S+")) {
+            // An indented hunk header, or a file that diff -r found on one side only.
             strays.add(text);
         }
         binary |= current().startsWith("GIT binary patch");
         position++;
     }
 
+    /** Refuses a hunk header that is damaged or has no file, and a {@code ---} line without its {@code +++} line. */
+    private void refuseDamagedHeaders() {
+        if (startsWith(HUNK)) {
+            throw unexpected("a file header or the last line of a hunk before it");
+        }
+        // The nearer a line is to a hunk, the less it needs to look like a hunk header.
+        String text = current().strip();
+        boolean isDamagedHunkHeader = startsWith(HUNK_REMAINS)
+                || (place == Place.NEXT_TO_HUNK && text.contains("@@"))
+                || (place == Place.BELOW_HUNK && text.startsWith("@@ -"));
+        if (isDamagedHunkHeader) {
+            throw unexpected("a hunk header such as @@ -1,3 +1,4 @@");
+        }
+        if (place != Place.MESSAGE && current().startsWith("--- a/") && !line(position + 1).startsWith("+++ ")) {
+            position++;
+            throw unexpected("the +++ line of a file header");
+        }
+    }
+
+    /** Refuses an ed script, a context diff, and a binary diff without its contents. */
     private void refuseOtherFormats() {
         String text = current().strip();
         boolean edScript = startsWith(ED_COMMAND)
@@ -259,16 +316,17 @@ final class DiffParser {
     }
 
     /**
-     * Refuses a line with a leading plus or minus if it is evidently code, and notes it unless it is evidently prose.
+     * Handles a line with a leading plus or minus that comes after a hunk. If it is evidently code, the patch is
+     * refused. If it is evidently prose, it is ignored. Otherwise it becomes a stray.
      */
     private void judgeChangeOutsideHunk() {
         boolean prose = startsWith(BULLET_OR_NAME);
         boolean startsReplacement =
                 current().startsWith("-") && line(position + 1).startsWith("+");
-        boolean followsContext = line(position - 1).matches("(?s)[ \t]+\\S.*");
-        if (place == Place.NEXT_TO_HUNK
-                || current().startsWith("\t", 1)
-                || (followsContext || startsReplacement) && !prose) {
+        boolean followsContext = line(position - 1).matches(CONTEXT_LINE);
+        boolean isIndentedByTab = current().startsWith("\t", 1);
+        boolean looksLikeCode = isIndentedByTab || (!prose && (followsContext || startsReplacement));
+        if (place == Place.NEXT_TO_HUNK || looksLikeCode) {
             throw unexpected("no change outside a hunk; the hunk header above is damaged, or counts too few lines");
         }
         if (!prose) {
@@ -276,6 +334,7 @@ final class DiffParser {
         }
     }
 
+    /** Returns the error for finding the current line where something else was expected. */
     private BadInput unexpected(String expected) {
         String where = firstLine == 0 ? "" : "line " + (firstLine + position) + ": ";
         String found =

@@ -14,16 +14,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs git with byte-exact input and output: one character for each byte. */
+/**
+ * Runs git in a directory. Input and output are byte-exact, with one character for each byte, and pass through files in
+ * the directory {@code scratch}.
+ */
 record Git(Path directory, Path scratch) {
     /** The name of the index in the scratch directory. git refreshes this one instead of the user's. */
     static final String INDEX = "index";
 
+    /** Runs git without hooks, and without the user's settings that would change its output or write files. */
     private static final String SCRIPT = """
             unset GIT_DIR GIT_WORK_TREE GIT_DIFF_OPTS
             exec git -c core.fsmonitor=false -c core.splitIndex=false -c core.autocrlf=false \
             -c core.hooksPath=/dev/null "$@" <"$SCRATCH/stdin" >"$SCRATCH/stdout"
             """;
+    /** The shell's status for a command that does not exist. */
     private static final int NOT_FOUND = 127;
 
     /**
@@ -66,6 +71,7 @@ record Git(Path directory, Path scratch) {
         return errors(result).get(0);
     }
 
+    /** Returns git's error messages without their prefix, or else the result's one-line summary. */
     static List<String> errors(Subprocess.Result result) {
         List<String> errors = result.err()
                 .lines()

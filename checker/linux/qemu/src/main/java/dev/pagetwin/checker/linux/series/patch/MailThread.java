@@ -16,11 +16,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the latest version of the patches in one mail thread. Subjects alone never make one mail a version of
- * another: a collection of patches mixes the tags of many series.
+ * Chooses the patches to apply from a set of mails, such as an mbox from a mailing list's archive. Besides the patches,
+ * a thread has cover letters, reviews, and often several revisions (v1, v2, ...) of the series.
+ *
+ * <ol>
+ *   <li>The mails are grouped into threads by their message IDs. Subjects alone never link two mails, since a
+ *       collection of patches may mix many series with equal tags.
+ *   <li>An instance of this class goes through one thread's patches by date. Each patch takes a <em>slot</em> in the
+ *       series, normally its number, and replaces the older version in that slot.
+ *   <li>What is left out or missing is recorded in the {@link Notes}.
+ * </ol>
  */
 final class MailThread {
-    /** The first slot for patches without a number, which is above any number in a subject. */
+    /** A patch without a number gets this slot plus its position in the thread, and so comes after all others. */
     private static final int UNNUMBERED = 10_000;
 
     private final List<PatchMail> mails;
@@ -31,21 +39,26 @@ final class MailThread {
         this.mails = mails;
     }
 
-    /** The patches to apply. They keep their order, except that those of one thread go by their numbers. */
+    /**
+     * Returns the patches to apply. They keep the order of the input, except that those of one thread are sorted by
+     * their slots.
+     */
     static List<PatchMail> choose(List<PatchMail> mails, Notes notes) {
         List<PatchMail> candidates = mails.stream()
-                .filter(mail -> mail.hasDiff() && !introduces(mail, mails))
+                .filter(mail -> mail.hasDiff() && !isCoverLetterOfOthers(mail, mails))
                 .toList();
         SortedMap<Integer, PatchMail> series = new TreeMap<>();
-        for (List<Integer> positions : threads(mails)) {
+        for (List<Integer> positions : groupIntoThreads(mails)) {
             MailThread thread =
                     new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latest(candidates);
-            Iterator<PatchMail> next = latest.iterator();
+            // The chosen patches share the positions that they have in the input, but fill them in the order of their
+            // slots.
+            Iterator<PatchMail> inSlotOrder = latest.iterator();
             for (int position : positions) {
                 PatchMail mail = mails.get(position);
-                if (latest.contains(mail) && next.hasNext()) {
-                    series.put(position, next.next());
+                if (latest.contains(mail) && inSlotOrder.hasNext()) {
+                    series.put(position, inSlotOrder.next());
                 } else if (mail.hasDiff() || !mail.subject().isReply()) {
                     notes.add(Notes.Kind.LEFT_OUT, mail.subject().text());
                 } else {
@@ -60,7 +73,7 @@ final class MailThread {
     }
 
     /** Returns whether a mail is the cover letter of other mails. Its diff is then an interdiff, and no patch. */
-    private static boolean introduces(PatchMail mail, List<PatchMail> mails) {
+    private static boolean isCoverLetterOfOthers(PatchMail mail, List<PatchMail> mails) {
         return mail.subject().isCoverLetter()
                 && mails.stream()
                         .map(PatchMail::subject)
@@ -68,7 +81,8 @@ final class MailThread {
     }
 
     /** Groups the positions of the mails into threads, by their message IDs and references. */
-    private static List<List<Integer>> threads(List<PatchMail> mails) {
+    private static List<List<Integer>> groupIntoThreads(List<PatchMail> mails) {
+        // A thread so far: all message IDs that its mails have or refer to, and the positions of those mails.
         record Linked(Set<String> ids, List<Integer> positions) {}
         List<Linked> threads = new ArrayList<>();
         for (int i = 0; i < mails.size(); i++) {
@@ -76,6 +90,7 @@ final class MailThread {
             if (!mails.get(i).id().isEmpty()) {
                 joined.ids().add(mails.get(i).id());
             }
+            // The mail joins all earlier threads with which it shares an ID into one.
             for (Iterator<Linked> earlier = threads.iterator(); earlier.hasNext(); ) {
                 Linked thread = earlier.next();
                 if (!Collections.disjoint(thread.ids(), joined.ids())) {
@@ -116,7 +131,9 @@ final class MailThread {
     }
 
     /**
-     * Adds the patches of a revision. A whole revision replaces all before it, and a partial one only the same numbers.
+     * Adds the numbered patches of one revision. A new posting of the series replaces all earlier patches. It is
+     * recognised by being complete, having a cover letter, or having another total. Otherwise the author has resent
+     * only some patches, which replace those with the same numbers.
      */
     private void takeNumbered(SubjectLine first, List<PatchMail> revision) {
         boolean hasEveryNumber = IntStream.rangeClosed(1, first.total())
@@ -125,17 +142,21 @@ final class MailThread {
         boolean hasCoverLetter = mails.stream()
                 .map(PatchMail::subject)
                 .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
-        if (hasEveryNumber
-                || hasCoverLetter
-                || slotOf(mail -> mail.subject().total() == first.total()).isEmpty()) {
+        boolean hasNewTotal = slotOf(mail -> mail.subject().total() == first.total()).isEmpty();
+        if (hasEveryNumber || hasCoverLetter || hasNewTotal) {
             chosen.clear();
         }
         revision.forEach(mail -> chosen.put(mail.subject().number(), mail));
     }
 
     /**
-     * A patch replaces the one with its title. Under a new title, a later version replaces the nearest patch above it,
-     * or else all earlier versions. Any other patch is a follow-up.
+     * Adds a patch that is not part of a numbered series. The first rule that applies decides:
+     *
+     * <ol>
+     *   <li>It replaces the chosen patch with the same title.
+     *   <li>It replaces the nearest patch of an earlier revision that it replies to, directly or not.
+     *   <li>It replaces all patches of earlier revisions, if there are any, and goes to the end of the series.
+     * </ol>
      */
     private void takeSingle(PatchMail patch) {
         SubjectLine subject = patch.subject();
@@ -154,6 +175,7 @@ final class MailThread {
         chosen.put(slot.orElse(UNNUMBERED + mails.indexOf(patch)), patch);
     }
 
+    /** Returns the slot of the first chosen patch that passes a test. */
     private Optional<Integer> slotOf(Predicate<PatchMail> test) {
         return chosen.entrySet().stream()
                 .filter(entry -> test.test(entry.getValue()))

@@ -13,16 +13,20 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * A barrier, marked access or acquire/release operation that a series changes: its statement is added, deleted or
- * rewritten, or another statement moves across it. It is known by its name, so the ordering that a lock or a wrapper
- * implies is not seen.
+ * A change that a series makes to memory ordering. It concerns a <em>primitive</em>: a barrier, a marked access such as
+ * {@code READ_ONCE}, or an acquire or release operation. A primitive counts as changed if its statement is added,
+ * deleted or rewritten, or if another statement moves across it.
+ *
+ * <p>Primitives are recognised by name, so the ordering that a lock or a wrapper function implies is not seen.
  *
  * @param primitive the macro or instruction, such as {@code smp_rmb}
  */
 public record OrderingChange(String path, String primitive) {
+    /** The arm64 barriers, load-acquires and store-releases. */
     private static final Pattern INSTRUCTION =
             Pattern.compile("\\b(dmb|dsb|isb|(ldar|ldapr|ldaxr|stlr|stlxr)[bh]?)\\b");
 
+    /** The kernel's ordering macros. */
     private static final Pattern MACRO = Pattern.compile(String.join(
             "|",
             "_*(READ|WRITE)_ONCE(_NOCHECK)?",
@@ -34,6 +38,7 @@ public record OrderingChange(String path, String primitive) {
 
     /** A statement, without its comments and layout. Its depth tells if it has become conditional. */
     private record Statement(List<String> words, int depth) {
+        /** Returns the ordering macros that this statement calls, and the ordering instructions that it has. */
         Set<String> primitives() {
             boolean inlineAssembly = words.contains("asm") || words.contains("__asm__");
             Set<String> primitives = new LinkedHashSet<>();
@@ -43,6 +48,7 @@ public record OrderingChange(String path, String primitive) {
                 if (called && MACRO.matcher(word).matches()) {
                     primitives.add(word);
                 } else if (inlineAssembly || Token.isName(word)) {
+                    // In a string of inline assembly, an escape such as \n separates words.
                     INSTRUCTION
                             .matcher(word.replaceAll("\\\\.", " "))
                             .results()
@@ -71,10 +77,10 @@ public record OrderingChange(String path, String primitive) {
         names.addAll(after.keySet());
         Set<String> primitives = new LinkedHashSet<>();
         for (String name : names) {
-            List<Statement> was = before.getOrDefault(name, List.of());
-            List<Statement> now = after.getOrDefault(name, List.of());
-            if (!was.equals(now)) {
-                changedOrCrossed(was, now).forEach(statement -> primitives.addAll(statement.primitives()));
+            List<Statement> oldStatements = before.getOrDefault(name, List.of());
+            List<Statement> newStatements = after.getOrDefault(name, List.of());
+            if (!oldStatements.equals(newStatements)) {
+                changedOrCrossed(oldStatements, newStatements).forEach(statement -> primitives.addAll(statement.primitives()));
             }
         }
         return primitives;
@@ -95,18 +101,18 @@ public record OrderingChange(String path, String primitive) {
         return statements;
     }
 
-    /** The statements that only one version has, and those that have changed their order. */
-    private static Set<Statement> changedOrCrossed(List<Statement> was, List<Statement> now) {
-        Set<Statement> changed = difference(was, now);
+    /** Returns the statements that only one version has, and those that another statement has moved across. */
+    private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
+        Set<Statement> changed = difference(oldStatements, newStatements);
         List<Statement> keptBefore =
-                was.stream().filter(statement -> !changed.contains(statement)).toList();
+                oldStatements.stream().filter(statement -> !changed.contains(statement)).toList();
         List<Statement> keptAfter =
-                now.stream().filter(statement -> !changed.contains(statement)).toList();
+                newStatements.stream().filter(statement -> !changed.contains(statement)).toList();
         for (int i = 0; i < keptBefore.size(); i++) {
             Statement statement = keptBefore.get(i);
-            if (!statement.equals(keptAfter.get(i))
-                    || !difference(keptBefore.subList(0, i), keptAfter.subList(0, i))
-                            .isEmpty()) {
+            // A statement was not crossed if it keeps its position, and has the same statements before it.
+            boolean staysInPlace = statement.equals(keptAfter.get(i)) && difference(keptBefore.subList(0, i), keptAfter.subList(0, i)).isEmpty();
+            if (!staysInPlace) {
                 changed.add(statement);
             }
         }

@@ -18,12 +18,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-/** Reads the mails of a file or a directory. */
+/**
+ * Reads the mails in a file or a directory that the user has named as a series. A file may be a diff, a mail or an
+ * mbox, and may be gzipped. Entries of a directory that are skipped are recorded in the notes.
+ */
 record PatchFiles(Git git, Notes notes) {
     private static final String QUILT_SERIES = "series";
     private static final List<String> MAILDIR = List.of("cur", "new");
     private static final Pattern HIDDEN_OR_BACKUP = Pattern.compile("\\..*|.*(~|\\.orig|\\.rej)");
     private static final Pattern DIGITS = Pattern.compile("\\d+");
+    /** The longest file name. Numbers are padded to this width for sorting. */
     private static final int LONGEST_NAME = 255;
     private static final String GZIP_MAGIC = "\u001f\u008b";
     private static final int MAX_UNPACKED_MEGABYTES = 128;
@@ -31,8 +35,8 @@ record PatchFiles(Git git, Notes notes) {
     /**
      * Reads a file, a maildir, a quilt series or a directory of patches.
      *
-     * @return groups of mails, within which threads are resolved. A quilt series fixes the order, so each of its files
-     *     is a group.
+     * @return groups of mails. {@link MailThread} may reorder or replace mails only within a group. A quilt series
+     *     fixes the order, so each of its files is a group; any other input is one group.
      */
     List<List<PatchMail>> read(Path path) throws IOException {
         if (Files.isDirectory(path)) {
@@ -40,6 +44,7 @@ record PatchFiles(Git git, Notes notes) {
             return maildir ? List.of(readMaildir(path)) : readDirectory(path);
         }
         List<PatchMail> mails = mails(path);
+        // The user has named quilt's list of patches, and not its directory.
         if (path.endsWith(QUILT_SERIES) && mails.stream().noneMatch(PatchMail::hasDiff)) {
             return read(Directories.parent(path));
         }
@@ -89,6 +94,7 @@ record PatchFiles(Git git, Notes notes) {
         }
     }
 
+    /** Returns the files that a quilt series file lists, one on each line. Comments and the option -p1 are ignored. */
     private static List<Path> listedIn(Path quilt) throws IOException {
         List<Path> files = new ArrayList<>();
         List<String> lines =

@@ -17,7 +17,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A decoded mail, or a bare diff with its file name as the subject.
+ * One mail of a series, decoded with {@code git mailsplit} and {@code git mailinfo}. A plain diff is treated as a mail
+ * whose subject is its file name. Raw texts have one character for each byte.
  *
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
@@ -33,19 +34,26 @@ record PatchMail(
         String baseCommit,
         String diff,
         int diffLine) {
+    /** A message ID, in angle brackets. */
     private static final Pattern ID = Pattern.compile("<[^<>\\s]+>");
+    /** A {@code +++} line that a hunk follows. */
     private static final Pattern FILE_WITH_HUNK = Pattern.compile("(?m)^\\+\\+\\+ .*\n@@ -");
+    /** The start of an mbox, or of a mail's first header. */
+    private static final Pattern MAIL_START = Pattern.compile("From |[\\w-]+: ");
+
+    /** The part of a Date header such as {@code 5 Jan 2026 12:00:00 +0100}. */
     private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
     /** Decodes an mbox, a mail or a diff. */
     static List<PatchMail> split(Git git, String name, String input) throws IOException {
-        // Where only some lines end in CR, they belong to a file that has such lines.
-        String text = input.startsWith("\r", input.indexOf('\n') - 1) ? input.replace("\r\n", "\n") : input;
-        if (!Pattern.compile("From |[\\w-]+: ").matcher(text).lookingAt()
-                || header(text, "Subject").isEmpty()) {
+        // If the first line ends in CRLF, the whole input was converted. Otherwise any CR belongs to a patched file.
+        boolean hasCrlf = input.startsWith("\r", input.indexOf('\n') - 1);
+        String text = hasCrlf ? input.replace("\r\n", "\n") : input;
+        boolean isMail = MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
+        if (!isMail) {
             return List.of(new PatchMail(
-                    SubjectLine.untagged(name), "", List.of(), Instant.EPOCH, first(BASE_COMMIT, text), text, 1));
+                    SubjectLine.untagged(name), "", List.of(), Instant.EPOCH, firstMatch(BASE_COMMIT, text), text, 1));
         }
         Path directory = Files.createTempDirectory(git.scratch(), "mails");
         git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
@@ -56,9 +64,15 @@ record PatchMail(
         return mails;
     }
 
+    /**
+     * Decodes one mail. git prints its main headers, and writes the files {@code message} and {@code diff}.
+     *
+     * @param name the input's name, for messages
+     * @param input the whole input, in which the diff's line number is looked up
+     */
     private static PatchMail decode(Git git, String name, String mail, String input) throws IOException {
         Subprocess.Result decoded = git.run(mail, "mailinfo", "-k", "--encoding=UTF-8", "message", "diff");
-        // An unknown charset only affects the subject.
+        // git fails on an unknown charset. That only affects the subject, so try again without converting it (-n).
         String info =
                 decoded.succeeded() ? decoded.out() : git.output(name, mail, "mailinfo", "-k", "-n", "message", "diff");
         String subject = header(Git.utf8(info), "Subject");
@@ -67,24 +81,25 @@ record PatchMail(
         String patch = patchText(message, diff);
         return new PatchMail(
                 subject.isEmpty() ? SubjectLine.untagged(name) : SubjectLine.of(subject),
-                first(ID, header(mail, "Message-ID")),
+                firstMatch(ID, header(mail, "Message-ID")),
                 ID.matcher(header(mail, "References") + header(mail, "In-Reply-To"))
                         .results()
                         .map(MatchResult::group)
                         .toList(),
                 date(header(mail, "Date")),
-                first(BASE_COMMIT, message + diff),
+                firstMatch(BASE_COMMIT, message + diff),
                 patch,
                 lineOf(patch, input));
     }
 
     /** Returns the text to apply, given the two parts into which git has split a mail. */
     private static String patchText(String message, String diff) {
-        // git leaves an indented diff in the message. Beside a real one it is a quotation.
+        // git leaves an indented diff in the message. It is the patch only if the mail has no other diff.
         if (diff.isEmpty()) {
             return message;
         }
-        // Without a separator, git also leaves the first file there if its --- line is damaged.
+        // In a mail without a "---" separator, git also leaves the first file's diff in the message if its header is
+        // damaged. Keep that part, so that DiffParser sees it.
         boolean cutTooLate =
                 !diff.startsWith("---\n") && FILE_WITH_HUNK.matcher(message).find();
         return cutTooLate ? message + diff : diff;
@@ -98,15 +113,16 @@ record PatchMail(
                 : 1 + (int) text.chars().limit(offset).filter(c -> c == '\n').count();
     }
 
+    /** Returns the value of a mail's header with its continuation lines, or an empty string. */
     private static String header(String mail, String name) {
         int end = mail.indexOf("\n\n");
         String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
-        return first(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded).strip();
+        return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded).strip();
     }
 
     /** Parses a Date header. Unreadable dates are all equal, so such mails keep the order of the input. */
     private static Instant date(String header) {
-        String date = first(DATE, header);
+        String date = firstMatch(DATE, header);
         try {
             return DateTimeFormatter.RFC_1123_DATE_TIME.parse(
                     date.matches(".*[+-]\\d+") ? date : date + " GMT", Instant::from);
@@ -115,7 +131,8 @@ record PatchMail(
         }
     }
 
-    private static String first(Pattern pattern, String text) {
+    /** Returns the first match of a pattern, or an empty string. */
+    private static String firstMatch(Pattern pattern, String text) {
         return pattern.matcher(text)
                 .results()
                 .map(MatchResult::group)
@@ -127,7 +144,7 @@ record PatchMail(
         return Diff.occursIn(diff);
     }
 
-    /** How far below another mail this one is in its thread, from 1; 0 if it is not below it. */
+    /** Returns 1 if this mail replies to the other, 2 if it replies to a reply, and so on; 0 if it is not below it. */
     int distanceFrom(PatchMail other) {
         return references.contains(other.id) ? references.size() - references.lastIndexOf(other.id) : 0;
     }

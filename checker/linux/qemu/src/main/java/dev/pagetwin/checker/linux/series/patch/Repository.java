@@ -12,14 +12,20 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Reads commits and uncommitted changes from a git checkout. */
+/**
+ * Reads a series from a git checkout: a range of commits, or the uncommitted changes. It passes the files of the base
+ * and of each patch to {@link Versions}, and writes nothing to the checkout.
+ */
 final class Repository {
+    /** The untracked files that count as part of the uncommitted changes: sources and build files. */
     private static final Pattern SOURCE =
             Pattern.compile(".*\\.([chS]|rs)|(.*/)?(Makefile|Kbuild|Kconfig)(\\.(?!orig|rej)\\w+)?");
 
     private final Git git;
+    /** The range, or a description of the uncommitted changes. Messages start with it. */
     private final String name;
 
+    /** Copies the checkout's index to the scratch directory, since even {@code git diff} may write to the index. */
     Repository(Git git, String name) throws IOException {
         this.git = git;
         this.name = name;
@@ -37,9 +43,10 @@ final class Repository {
         if (!git.run("", "rev-parse", "--verify", "HEAD").succeeded()) {
             return;
         }
-        Map<String, Overlay.Entry> base = differing("HEAD");
+        Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
         for (String path : Git.fields(git.output(name, "", "ls-files", "-z", "--others", "--exclude-standard"))) {
+            // An untracked source file is new, so the base lacks it.
             if (SOURCE.matcher(path).matches()
                     && TreeFiles.isSource(tree.resolve(path.split("/")[0]))
                     && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)))) {
@@ -67,12 +74,12 @@ final class Repository {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
         String start = commits.get(0).id() + "^";
-        Map<String, Overlay.Entry> base = differing(start);
-        // A file that the range adds may be on disk, untracked.
-        base.putAll(differing(start, commits.get(commits.size() - 1).id()));
+        Map<String, Overlay.Entry> base = filesThatDiffer(start);
+        // A file that the range adds may be on disk but untracked, which the comparison with the disk does not show.
+        base.putAll(filesThatDiffer(start, commits.get(commits.size() - 1).id()));
         versions.base(base);
         for (Commit commit : commits) {
-            versions.patch(commit.subject(), differing(commit.id(), commit.id() + "^"));
+            versions.patch(commit.subject(), filesThatDiffer(commit.id(), commit.id() + "^"));
         }
     }
 
@@ -99,23 +106,29 @@ final class Repository {
                 .toList();
     }
 
-    /** The files of the first commit that differ from the second, or from the disk if there is no second. */
-    private Map<String, Overlay.Entry> differing(String... commits) throws IOException {
+    /**
+     * Compares two commits, or one commit with the disk. Returns the files that differ, as the first commit has them.
+     */
+    private Map<String, Overlay.Entry> filesThatDiffer(String... commits) throws IOException {
         String command =
                 "diff --raw -z --no-abbrev --no-renames --ignore-submodules " + String.join(" ", commits) + " --";
         List<String> fields = Git.fields(git.output(name, "", command.split(" ")));
         List<Blob> changed = new ArrayList<>();
         for (int i = 0; i < fields.size(); i += 2) {
-            // Each path follows its old and new mode, and its old and new blob ID.
+            // The fields alternate between ":OLD_MODE NEW_MODE OLD_ID NEW_ID STATUS" and the path.
             String[] modesAndIds = fields.get(i).split(" ");
             changed.add(new Blob(fields.get(i + 1), kind(modesAndIds[0]), modesAndIds[2]));
         }
         return contents(changed);
     }
 
+    /** A file of a commit, with the ID of its contents. */
     private record Blob(String path, Overlay.Kind kind, String id) {}
 
-    /** Reads blobs with one git command, which prints a line with the size before each. */
+    /**
+     * Reads the files' contents with one {@code git cat-file}. For each it prints a line with the size, the contents
+     * and a newline; or only a line that ends in "missing".
+     */
     private Map<String, Overlay.Entry> contents(List<Blob> wanted) throws IOException {
         String ids = wanted.stream().map(blob -> blob.id() + "\n").collect(Collectors.joining());
         String blobs = git.output(name, ids, "cat-file", "--batch=%(objectsize)");
@@ -138,6 +151,7 @@ final class Repository {
         return files;
     }
 
+    /** Converts a git file mode, with the colon that {@code git diff --raw} puts before it. */
     private static Overlay.Kind kind(String mode) {
         return switch (mode) {
             case ":000000" -> Overlay.Kind.DELETED;

@@ -23,21 +23,34 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Copies of the files that a series names, to which its untrusted diffs are applied as {@code patch -p1} does. */
+/**
+ * Applies the diffs of a series as {@code patch -p1} does, in a temporary directory. A file is copied there from the
+ * user's tree when a diff first names it, so the user's tree is never written.
+ *
+ * <p>Diffs are untrusted. Their paths are checked before and after each is applied, so that none can leave the
+ * directory by {@code ..} or through a symbolic link.
+ */
 final class ScratchTree {
-    private static final Pattern FILE =
+    /** A line in which GNU patch names the current file, or quotes its header after a bar. The group is the path. */
+    private static final Pattern CURRENT_FILE =
             Pattern.compile("(?:patching (?:file|symbolic link) |\\|(?:\\+\\+\\+|---|diff --git) [^/\\s]+/)(\\S+).*");
+    /** GNU patch's line for a hunk that applied only after some of its context was ignored. */
     private static final Pattern FUZZ = Pattern.compile("Hunk #\\d+ succeeded at (\\d+) with fuzz .*");
+    /** GNU patch's line for a failed hunk. The groups are the hunk's number, its line, and any remark. */
     private static final Pattern FAILED = Pattern.compile("Hunk #(\\d+) FAILED at (\\d+)(.*)\\.");
+    /** The lines of GNU patch's output that tell the user nothing more, including empty ones. */
     private static final Pattern NOISE = Pattern.compile("Hunk #\\d+ succeeded .*|\\d+ out of \\d+ hunks? .*|[|(-].*"
             + "|can't find file .*|Perhaps you .*|The text leading .*|");
 
+    /** git's file mode for a symbolic link. */
     private static final String SYMLINK_MODE = "120000";
 
     private final Path tree;
     private final Path scratch;
+    /** The directory with the copies. */
     private final Path copy;
     private final Notes notes;
+    /** The paths that a diff has named so far. */
     private final Set<Path> fetched = new HashSet<>();
 
     ScratchTree(Path tree, Path scratch, Notes notes) throws IOException {
@@ -73,7 +86,7 @@ final class ScratchTree {
         if (!failures.isEmpty()) {
             throw new BadInput(failures);
         }
-        return collect(paths);
+        return readPatchedFiles(paths);
     }
 
     /** Returns the paths of a diff, after checking that none leaves the tree by its name or through a link. */
@@ -87,6 +100,7 @@ final class ScratchTree {
         }
         boolean makesLinks = diff.text().contains(" " + SYMLINK_MODE);
         for (Path path : paths) {
+            // No directory of the path may be a link, or become one through this very diff.
             for (Path above = path.getParent(); above != null; above = above.getParent()) {
                 if (Files.isSymbolicLink(copy.resolve(above)) || (makesLinks && paths.contains(above))) {
                     throw outside(path.toString());
@@ -112,7 +126,7 @@ final class ScratchTree {
      * Reads the patched files, following no link. A file that no diff has named is refused: the tool has then read a
      * name differently than we did.
      */
-    private Map<String, Overlay.Entry> collect(Set<Path> paths) throws IOException {
+    private Map<String, Overlay.Entry> readPatchedFiles(Set<Path> paths) throws IOException {
         Set<Path> present;
         try (Stream<Path> files = Files.walk(copy)) {
             present = files.filter(file -> !Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS))
@@ -159,7 +173,7 @@ final class ScratchTree {
                         "--input=" + Files.writeString(scratch.resolve("input"), diff.text(), ISO_8859_1))
                 .in(copy)
                 .run(scratch, Duration.ofMinutes(10));
-        List<String> failures = interpret(result.out() + result.err());
+        List<String> failures = readPatchOutput(result.out() + result.err());
         if (result.succeeded()) {
             return List.of();
         }
@@ -167,11 +181,11 @@ final class ScratchTree {
     }
 
     /** Reads GNU patch's output: notes the hunks that needed fuzz, and returns the errors. */
-    private List<String> interpret(String output) {
+    private List<String> readPatchOutput(String output) {
         List<String> failures = new ArrayList<>();
         String file = "";
         for (String line : output.replace(",\nwhich", ", which").lines().toList()) {
-            Matcher named = FILE.matcher(line);
+            Matcher named = CURRENT_FILE.matcher(line);
             Matcher fuzz = FUZZ.matcher(line);
             Matcher failed = FAILED.matcher(line);
             if (named.matches()) {

@@ -8,8 +8,10 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * A patch series, applied.
+ * A patch series that has been applied, as {@link SeriesReader} returns it. Each version of the kernel is an
+ * {@link Overlay}: the files in which it differs from the user's tree.
  *
+ * @param patches the patches in order
  * @param description where it comes from, such as {@code HEAD~3..HEAD}
  * @param base the kernel before the first patch
  * @param changes the difference between the base and the kernel after the last patch
@@ -17,6 +19,12 @@ import java.util.stream.IntStream;
  */
 public record Series(
         String description, Overlay base, List<Patch> patches, List<FileChange> changes, List<String> notes) {
+    /** The sign of the change in a line's number of occurrences, when a patch adds it. */
+    private static final int ADDED = 1;
+
+    /** The same sign when a patch deletes it. */
+    private static final int DELETED = -1;
+
     public Series(String description, Overlay base, List<Patch> patches, List<FileChange> changes) {
         this(description, base, patches, changes, List.of());
     }
@@ -58,13 +66,14 @@ public record Series(
     }
 
     /**
-     * The patches, counted from 1, from which some lines of a hunk may come. It is judged by text: a patch has added
-     * such a line to the file, or deleted one of the hunk's old lines. A line that was only moved may come from any
-     * patch to the file.
+     * Finds the patches that may have made some changes of a hunk, and returns their numbers, from 1. It compares
+     * texts: a patch counts if it adds a line equal to one of the given lines, or deletes a line equal to one of the
+     * hunk's old lines. A line that was only moved may come from any patch to the file.
      *
      * @param numbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
     public Set<Integer> origins(FileChange file, Hunk hunk, List<Integer> numbers) {
+        // The file's lines in the base, and after each patch.
         List<List<String>> versions = IntStream.rangeClosed(0, patches.size())
                 .mapToObj(applied -> lines(file, applied))
                 .toList();
@@ -72,18 +81,24 @@ public record Series(
         Set<Integer> origins = new TreeSet<>();
         for (int number : numbers) {
             if (hunk.newFirst() <= number && number <= Math.min(hunk.newLast(), patched.size())) {
-                origins.addAll(originsOfLine(patched.get(number - 1), 1, versions));
+                origins.addAll(originsOfLine(patched.get(number - 1), ADDED, versions));
             }
         }
+        // Deleted lines without a letter or digit, such as a lone brace, are too common to trace.
         versions.get(0).stream()
                 .skip(hunk.oldFirst() - 1)
                 .limit(hunk.oldCount())
                 .filter(line -> line.chars().anyMatch(Character::isLetterOrDigit))
-                .forEach(line -> origins.addAll(originsOfLine(line, -1, versions)));
+                .forEach(line -> origins.addAll(originsOfLine(line, DELETED, versions)));
         return origins;
     }
 
-    /** {@code sign} is 1 for an added line, and -1 for a deleted one. */
+    /**
+     * Returns the patches that add or delete a line, or else all patches that change the file.
+     *
+     * @param sign {@link #ADDED} or {@link #DELETED}
+     * @param versions the file's lines in the base, and after each patch
+     */
     private static List<Integer> originsOfLine(String line, int sign, List<List<String>> versions) {
         List<Integer> editingFile = new ArrayList<>();
         List<Integer> editingLine = new ArrayList<>();
@@ -104,7 +119,8 @@ public record Series(
     private List<String> lines(FileChange file, int applied) {
         Overlay.Entry entry =
                 (applied == 0 ? base : patches.get(applied - 1).after()).files().get(file.path());
-        // An overlay leaves out what equals the user's tree, which is at one end of the series.
+        // An overlay has no entry for a file that equals the one on disk. That is the base's file unless the base has
+        // an entry, in which case the tree is taken to have the series applied.
         String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
         return (entry == null ? onDisk : entry.text()).lines().toList();
     }

@@ -12,9 +12,24 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Reads a patch series and applies it to temporary copies of the files that it touches. */
+/**
+ * Reads the series that the user has named, and works out the files after each patch. This is the entry point of the
+ * package.
+ *
+ * <ul>
+ *   <li>Commits and uncommitted changes come from the checkout, through {@link Repository}.
+ *   <li>Mails and diffs are read by {@link PatchFiles}. {@link MailThread} chooses their latest versions, and
+ *       {@link ScratchTree} applies those to temporary copies of the files that they touch.
+ * </ul>
+ *
+ * <p>In both cases {@link Versions} collects the files into a {@link Series}.
+ */
 public final class SeriesReader {
+    /** The number of digits of a commit ID that notes show. */
     private static final int SHORT_ID = 12;
+
+    /** A git range: {@code A..B} or {@code COMMIT^!}. Two dots before a slash are part of a path. */
+    private static final String GIT_RANGE = ".*(\\.\\.(?!/).*|\\^!)";
 
     private final Path tree;
     private final Git git;
@@ -59,7 +74,7 @@ public final class SeriesReader {
             apply(name, List.of(new PatchFiles(git, notes).mails(name, stdin)));
         } else if (!spec.isEmpty() && Files.isReadable(Path.of(spec))) {
             apply(name, new PatchFiles(git, notes).read(Path.of(spec)));
-        } else if (!spec.matches(".*(\\.\\.(?!/).*|\\^!)")) {
+        } else if (!spec.matches(GIT_RANGE)) {
             throw new BadInput(spec + ": no readable file; give a diff, an mbox, a directory, - or a git range");
         } else if (isCheckout()) {
             new Repository(new Git(tree, git.scratch()), name).range(versions);
@@ -76,6 +91,11 @@ public final class SeriesReader {
         return spec.equals("-") ? "stdin" : spec;
     }
 
+    /**
+     * Chooses the patches among some mails, checks their {@code base-commit} lines, and applies them.
+     *
+     * @param parts groups of mails, as {@link PatchFiles#read} returns them
+     */
     private void apply(String name, List<List<PatchMail>> parts) throws IOException {
         List<PatchMail> series = parts.stream()
                 .flatMap(mails -> MailThread.choose(mails, notes).stream())

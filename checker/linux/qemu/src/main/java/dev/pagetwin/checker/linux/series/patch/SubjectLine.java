@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
  * @param total 0 unless the subject numbers the patch
  */
 record SubjectLine(String text, String title, Revision revision, int number, int total) {
+    /** All leading parts in square brackets. */
     private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
     private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
@@ -32,6 +33,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
         String tags = text.substring(0, text.length() - title.length()).toLowerCase(Locale.ROOT);
         Matcher version = VERSION.matcher(tags);
         Matcher number = NUMBER.matcher(tags);
+        // A patch without a number counts as number 1, with a total of 0.
         String[] place = (number.find() ? number.group() : "1/0").split("/");
         return new SubjectLine(
                 text,
@@ -52,6 +54,7 @@ record SubjectLine(String text, String title, Revision revision, int number, int
         return number == 0 && !isReply();
     }
 
+    /** Whether two subjects belong to the same revision of a numbered series. */
     boolean inSeriesOf(SubjectLine other) {
         return total > 0 && total == other.total && revision.equals(other.revision);
     }

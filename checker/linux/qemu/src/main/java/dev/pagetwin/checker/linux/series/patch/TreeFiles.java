@@ -14,25 +14,29 @@ public final class TreeFiles {
 
     private TreeFiles() {}
 
-    /** Whether an entry of the top level is part of the kernel, unlike patches, reports and O= directories. */
+    /** Whether an entry of the tree's top directory is part of the kernel, unlike patches, reports and build output. */
     public static boolean isSource(Path top) {
         String name = Directories.name(top);
         if (!Files.isDirectory(top)) {
             return name.matches("(Makefile|Kbuild|Kconfig|localversion).*");
         }
-        return name.equals("include")
-                || name.matches("\\w.*")
-                        && !Files.isSymbolicLink(top.resolve("source"))
-                        && Stream.of("Makefile", "Kbuild", "Kconfig").anyMatch(file -> Files.exists(top.resolve(file)));
+        if (name.equals("include")) {
+            return true;
+        }
+        // The output directory of "make O=..." has a Makefile too, but also a link named "source".
+        return name.matches("\\w.*")
+                && !Files.isSymbolicLink(top.resolve("source"))
+                && Stream.of("Makefile", "Kbuild", "Kconfig").anyMatch(file -> Files.exists(top.resolve(file)));
     }
 
     /** Whether a check wrote this file: its report, a counterexample, or the reproducer or report beside one. */
     public static boolean isOutput(String path, Predicate<String> exists) {
         int dot = path.lastIndexOf('.');
-        // The name ends with a hash. A user's own mm/swap.cex must not hide mm/swap.c.
-        return path.endsWith(REPORT)
-                || dot > 0
-                        && exists.test(path.substring(0, dot) + Counterexamples.EXTENSION)
-                        && path.matches(".*-\\p{XDigit}{8}\\.\\w+");
+        if (path.endsWith(REPORT)) {
+            return true;
+        }
+        boolean hasCounterexample = dot > 0 && exists.test(path.substring(0, dot) + Counterexamples.EXTENSION);
+        // The names that a check gives end in a hash. Without this test, a user's mm/swap.cex would hide mm/swap.c.
+        return hasCounterexample && path.matches(".*-\\p{XDigit}{8}\\.\\w+");
     }
 }

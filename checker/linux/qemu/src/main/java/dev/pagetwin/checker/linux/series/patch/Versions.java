@@ -16,12 +16,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** Collects the files after each patch, and turns them into a series. */
+/**
+ * Collects the versions of the kernel, first the base and then one for each patch, and turns them into a
+ * {@link Series}. Each version is kept as an {@link Overlay}: the files in which it differs from the user's tree.
+ */
 final class Versions {
     static final Overlay.Entry ABSENT = new Overlay.Entry(Overlay.Kind.DELETED, "");
 
     private final Path tree;
+    /** The files in which the latest version differs from the user's tree. */
     private final SortedMap<String, Overlay.Entry> current = new TreeMap<>();
+    /** The paths that any patch has named. */
     private final Set<String> touched = new TreeSet<>();
     private final List<Series.Patch> patches = new ArrayList<>();
     private Overlay base = Overlay.NONE;
@@ -30,6 +35,7 @@ final class Versions {
         this.tree = tree;
     }
 
+    /** Reads a file or a symbolic link without following it. Returns {@link #ABSENT} for anything else. */
     static Overlay.Entry read(Path file) throws IOException {
         if (Files.isSymbolicLink(file)) {
             return new Overlay.Entry(
@@ -43,10 +49,12 @@ final class Versions {
                 Files.readString(file, ISO_8859_1));
     }
 
+    /** Sets the files of the base, before the first patch. Without this call the base is the user's tree. */
     void base(Map<String, Overlay.Entry> files) throws IOException {
         base = update(files);
     }
 
+    /** Adds a patch, given the new contents of the files that it touches. */
     void patch(String subject, Map<String, Overlay.Entry> files) throws IOException {
         touched.addAll(files.keySet());
         patches.add(new Series.Patch(subject, update(files)));
@@ -64,6 +72,7 @@ final class Versions {
         return new Overlay(new TreeMap<>(current));
     }
 
+    /** Returns the finished series, with the hunks between the base and the last version. */
     Series series(String description, List<String> notes, Git git) throws IOException {
         List<Series.FileChange> changes = new ArrayList<>();
         for (String path : touched) {
@@ -77,6 +86,7 @@ final class Versions {
         return new Series(description, base, List.copyOf(patches), List.copyOf(changes), notes);
     }
 
+    /** Compares two different texts with {@code git diff}, which then exits with 1. */
     private static List<Series.Hunk> hunks(Git git, String before, String after) throws IOException {
         Files.writeString(git.directory().resolve("before"), before, ISO_8859_1);
         Files.writeString(git.directory().resolve("after"), after, ISO_8859_1);

@@ -12,14 +12,19 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
-/** The headers that a series changes, by their paths in the tree. */
+/**
+ * The headers that a series changes, by their paths in the tree, with the facts about them that gcc's preprocessed
+ * output does not show. It also converts gcc's file names to paths in the tree.
+ */
 public final class ChangedHeaders {
 
     /** The pragmas that act on later code, and that {@code gcc -E} prints neither as code nor as a macro. */
     private static final Pattern HIDDEN_PRAGMA = Pattern.compile("GCC\\s+(poison|system_header)|(push|pop)_macro");
 
     private final Set<String> withHiddenPragma = new HashSet<>();
+    /** The result of {@link #guard} for each changed header. */
     private final Map<String, String> guards = new HashMap<>();
+    /** The cached results of {@link #treePath}. */
     private final Map<String, String> treePaths = new HashMap<>();
     private final UnaryOperator<String> resolver;
     private boolean hasNewFile;
@@ -64,14 +69,16 @@ public final class ChangedHeaders {
         return guards.containsKey(path);
     }
 
-    /** Returns the macro that hides the whole of a header in both versions, or an empty string. */
+    /** Returns a header's include guard, or an empty string unless both versions have the same one. */
     String guard(String path) {
         return guards.getOrDefault(path, "");
     }
 
+    /** Returns the macro of an {@code #ifndef} that encloses a whole header, or an empty string if there is none. */
     private static String findGuard(String path, String header) {
         SourceFile file = SourceFile.of(path, header.replace("\\\n", ""));
         List<Token> tokens = file.tokens();
+        // The first three tokens must be "#", "ifndef" and the macro.
         if (tokens.size() < 3
                 || !tokens.get(0).directive()
                 || !tokens.get(1).text().equals("ifndef")) {

@@ -7,14 +7,17 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How the macros differ at the end of the precompiled headers. The code after those headers is preprocessed as before,
- * unless it uses such a macro or reads a changed header itself.
+ * Tells whether a file must be preprocessed again after a change to headers. Most files start with the same precompiled
+ * headers, and this class compares the macros at the end of those, before and after the change. The rest of a file
+ * gives the same output as before, unless it uses a changed macro or reads a changed header itself.
  */
 public final class ChangedMacros {
+    /** The base's macros: the parameters and body of each, by its name. */
     private final Map<String, String> before;
+    /** The names of the macros that were changed or removed. */
     private final Set<String> changed = new HashSet<>();
 
-    /** gcc does not report the words that were no macro, so any file may use a new one. */
+    /** Whether a macro is new. Any file may use it, since gcc does not report the words that were no macro before. */
     private final boolean hasNewMacro;
 
     /** Compares two outputs of {@code gcc -E -dM}. */
@@ -26,7 +29,7 @@ public final class ChangedMacros {
             String definition = after.get(macro.getKey());
             if (!macro.getValue().equals(definition)) {
                 changed.add(macro.getKey());
-                // Without its parameters, a macro also replaces the words that no parenthesis follows.
+                // A macro that loses its parameters counts as new: it now also replaces a word with no "(" after it.
                 added |= definition != null && macro.getValue().startsWith("(") && !definition.startsWith("(");
             }
         }
@@ -42,6 +45,7 @@ public final class ChangedMacros {
         return macros;
     }
 
+    /** Returns the name in a {@code #define} or {@code #undef} line. */
     private static String macroName(String directive) {
         Lexer lexer = new Lexer(directive.substring(directive.indexOf(' ') + 1));
         return lexer.next() ? lexer.text() : "";
@@ -50,14 +54,15 @@ public final class ChangedMacros {
     /**
      * Returns whether a file must be preprocessed again.
      *
-     * @param baseOutput from {@code gcc -E -dU}, which prints a {@code #define} for each macro that is expanded or
-     *     tested, and an {@code #undef} for each that is tested in vain
+     * @param baseOutput the file's output of {@code gcc -E -dU} in the base. It has a {@code #define} for each macro
+     *     that the file expands or tests, and an {@code #undef} for each that it tests and finds undefined.
      */
     public boolean mayAffect(String baseOutput, ChangedHeaders headers) {
         if (hasNewMacro || headers.hasNewFile()) {
             return true;
         }
         Set<String> undefined = new HashSet<>();
+        // The include guards of the changed headers that the file includes.
         Set<String> guards = new HashSet<>();
         for (String line : baseOutput.split("\n")) {
             if (line.startsWith("#define ") && changed.contains(macroName(line))) {
@@ -71,6 +76,7 @@ public final class ChangedMacros {
                 }
             }
         }
+        // Such a header is harmless only if its guard is already defined, so that its contents are skipped.
         return guards.stream().anyMatch(guard -> !before.containsKey(guard) || undefined.contains(guard));
     }
 }

@@ -7,10 +7,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An object's {@code .debug_info}, which has the lines of functions and of inlined calls. They are overwritten in
- * place. See section 7.5 of DWARF 5.
+ * Corrects the line numbers in an object's {@code .debug_info}, for {@link MovedLines}. That section has the lines at
+ * which functions are declared and at which calls were inlined. See section 7.5 of DWARF 5.
+ *
+ * <p>The section is a list of entries. Each starts with the code of an <em>abbreviation</em> in {@code .debug_abbrev},
+ * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
+ * an <em>implicit constant</em> is stored in the abbreviation itself.
+ *
+ * <p>Numbers are overwritten in place. If a new one does not fit, the object must be compiled. The constants are named
+ * as in the standard, without {@code DW_}.
  */
 final class DebugEntries {
+    /** Stands for the file number of an entry that has named no file. */
+    private static final int NO_FILE = -1;
+
     private static final int HEADER_BYTES = 12;
 
     private static final int AT_DECL_FILE = 0x3a;
@@ -36,14 +46,24 @@ final class DebugEntries {
     private static final int FORM_LINE_STRP = 0x1f;
     private static final int FORM_IMPLICIT_CONST = 0x21;
 
-    /** An attribute of an abbreviation. With an implicit constant, that is at an offset in {@code .debug_abbrev}. */
+    /**
+     * An attribute of an abbreviation.
+     *
+     * @param name an {@code AT_} constant
+     * @param form a {@code FORM_} constant
+     * @param constantOffset where an implicit constant is in {@code .debug_abbrev}
+     * @param constant the implicit constant, or 0 for another form
+     */
     private record Attribute(int name, int form, int constantOffset, int constant) {}
 
     private final ByteBuffer entries;
     private final ByteBuffer abbreviations;
+    /** The paths of the source files, by their numbers. */
     private final List<String> files;
     private final MovedLines moved;
+    /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();
+    /** The new line of each implicit constant that was overwritten. */
     private final Map<Attribute, Integer> newConstants = new HashMap<>();
 
     DebugEntries(ElfObject object, List<String> files, MovedLines moved) throws MustCompile {
@@ -53,6 +73,7 @@ final class DebugEntries {
         this.moved = moved;
     }
 
+    /** Corrects every line number of the section. */
     void renumber() throws MustCompile {
         LineProgram.requireOneUnit(entries);
         Map<Integer, List<Attribute>> attributesByCode = readAbbreviations();
@@ -67,7 +88,7 @@ final class DebugEntries {
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
         for (int code = Leb128.unsigned(abbreviations); code != 0; code = Leb128.unsigned(abbreviations)) {
-            // The tag, and whether the entry has children.
+            // Skip the tag, and the byte that says whether the entry has children.
             Leb128.unsigned(abbreviations);
             abbreviations.get();
             List<Attribute> attributes = new ArrayList<>();
@@ -86,13 +107,17 @@ final class DebugEntries {
         return new Attribute(name, form, offset, form == FORM_IMPLICIT_CONST ? Leb128.signed(abbreviations) : 0);
     }
 
+    /**
+     * Reads the values of the entry at offset {@code entry}, and corrects its lines. The file comes before the line.
+     */
     private void renumberEntry(int entry, List<Attribute> attributes) throws MustCompile {
-        int file = -1;
+        int file = NO_FILE;
         for (Attribute attribute : attributes) {
             int offset = entries.position();
             int value = readValue(attribute);
             switch (attribute.name) {
-                case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, -1);
+                // A definition inherits the file of the declaration that it refers to.
+                case AT_SPECIFICATION -> file = fileByEntry.getOrDefault(value, NO_FILE);
                 case AT_DECL_FILE, AT_CALL_FILE -> file = value;
                 case AT_DECL_LINE, AT_CALL_LINE -> writeLine(attribute, offset, moved.newLine(files.get(file), value));
                 default -> {}
@@ -123,11 +148,13 @@ final class DebugEntries {
         };
     }
 
+    /** Skips a value that is not needed, and returns 0 in its place. */
     private int skip(int bytes) {
         entries.position(entries.position() + bytes);
         return 0;
     }
 
+    /** Overwrites the line that is stored at an offset, or in the abbreviation. */
     private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
         if (attribute.form == FORM_DATA1 && line < 1 << Byte.SIZE) {
             entries.put(offset, (byte) line);
@@ -140,7 +167,10 @@ final class DebugEntries {
         }
     }
 
-    /** All entries of an abbreviation share its constant, so they must agree on the new line. */
+    /**
+     * Whether a line can replace an implicit constant. Its encoding must have the same length, and all entries that
+     * share the abbreviation must agree on it.
+     */
     private boolean fitsConstant(Attribute attribute, int line) {
         return newConstants.computeIfAbsent(attribute, first -> line) == line
                 && Leb128.encodeSigned(line).length == Leb128.encodeSigned(attribute.constant).length;

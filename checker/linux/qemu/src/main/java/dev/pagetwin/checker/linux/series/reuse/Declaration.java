@@ -3,15 +3,17 @@ package dev.pagetwin.checker.linux.series.reuse;
 import java.util.List;
 
 /**
- * A top-level declaration of preprocessed C, or a pragma.
+ * A top-level declaration of preprocessed C, or a pragma. {@link DeclarationBuilder} makes it. A <em>tag</em> is the
+ * name of a struct, union or enum.
  *
- * @param text the declaration's tokens
- * @param layout where its lines begin in the text, with numbers relative to the first line
- * @param headLength the length of the text before the first brace
- * @param name what it declares, if it has no effect unless other code names it; otherwise empty
+ * @param text the declaration's tokens, separated by spaces
+ * @param layout where its source lines begin in the text, with numbers relative to the first line; only compared
+ * @param headLength the length of the text up to its body, or of the whole text if it has none
+ * @param name the name of an inline function, a prototype or an extern variable, which has no effect unless other code
+ *     names it; empty for any other declaration
  * @param mentions all identifiers in it
- * @param tags the structs, unions and enums that it defines
- * @param declaredTags those that it names outside all brackets
+ * @param tags the tags that it defines with a body
+ * @param declaredTags the tags that it names outside all brackets
  * @param isType whether it defines a type and no code or initial value; an object has no line numbers of a type
  * @param usesCounter whether a value of {@code __COUNTER__} may reach its code or data
  */
@@ -29,13 +31,16 @@ record Declaration(
     /** A range of lines in a file. Both ends belong to it. */
     record Lines(String file, int first, int last) {}
 
+    /** Whether the declaration may affect the object even if no other code names it. */
     boolean isAlwaysLive() {
         return name.isEmpty();
     }
 
     /** Returns whether two declarations differ at most in the line at which they start. */
     boolean isSameAs(Declaration other) {
-        return text.equals(other.text)
-                && (isType || layout.equals(other.layout) && lines.file.equals(other.lines.file));
+        if (!text.equals(other.text)) {
+            return false;
+        }
+        return isType || (layout.equals(other.layout) && lines.file.equals(other.lines.file));
     }
 }

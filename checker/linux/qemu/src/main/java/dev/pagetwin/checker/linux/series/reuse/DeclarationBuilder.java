@@ -12,56 +12,93 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the tokens of one {@link Declaration}. Only three shapes can be dead code: a static inline function, a
- * prototype and an extern variable. Whatever is not recognised is always live.
+ * Collects the tokens of one top-level {@link Declaration} of preprocessed C, as {@link Preprocessed} feeds them in,
+ * and notices where the declaration ends. It is no C parser: it only counts brackets and looks for a few patterns.
+ *
+ * <p>Its main question is whether the declaration is <em>removable</em>, which means that it has no effect on the
+ * object unless other code names it. That is judged from the <em>outline</em>: the tokens outside all brackets and
+ * attributes, with each opening bracket standing for all that it encloses. Only three shapes are removable:
+ *
+ * <pre>
+ * source                                    outline
+ * static inline int f(int x) { ... }        static inline int f ( {
+ * int *g(void);                             int * g ( ;
+ * extern int v[4];                          extern int v [ ;
+ * </pre>
+ *
+ * <p>Everything else counts as always live, which is the safe answer: it can only cause an object to be compiled.
+ *
+ * <p>The builder also notes whether a value of {@code __COUNTER__} may reach the object. The preprocessor has replaced
+ * that macro by the word {@link Preprocessed#COUNTER}, so a change of its real value would be invisible here.
  */
 final class DeclarationBuilder {
+    /** The outline of a prototype or a function definition. The group is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("[\\w* ]+ (\\w+) \\( [;{]");
+    /** The outline of an extern variable or array. The group is its name. */
     private static final Pattern EXTERN_VARIABLE = Pattern.compile("extern [\\w* ]+ (\\w+) (?:\\[ )?;");
     private static final Set<String> INLINE = Set.of("inline", "__inline", "__inline__");
     private static final Set<String> ASM = Set.of("asm", "__asm", "__asm__");
-    private static final Set<String> TAGGED = Set.of("struct", "union", "enum");
+    /** The keywords that a tag follows, as {@code page} does in {@code struct page}. */
+    private static final Set<String> TAG_KEYWORDS = Set.of("struct", "union", "enum");
 
     /** The attributes with which a declaration has an effect although nothing names it. */
-    private static final Set<String> EFFECTIVE_ATTRIBUTES = Set.of(
+    private static final Set<String> ATTRIBUTES_WITH_EFFECT = Set.of(
             "used retain alias weak weakref ifunc symver copy constructor destructor externally_visible".split(" "));
 
-    /** The library functions that gcc may call in place of other code, as their declarations allow. */
+    /** The library functions that gcc may call although the source does not name them, so they are never removable. */
     private static final Pattern IMPLICITLY_CALLED =
             Pattern.compile("mem(cpy|pcpy|move|set|cmp|chr)|st[rp]n?cpy|str(len|chr|cmp)|__stack_chk_\\w+");
 
-    /** The words with which {@code word word (} is no prototype. */
+    /** The keywords that show that a statement such as {@code return f(} is no prototype like {@code int f(}. */
     private static final Set<String> NOT_IN_PROTOTYPE = Set.of(
             "return else do case sizeof typeof __typeof __typeof__ __typeof_unqual__ asm __asm __asm__".split(" "));
 
-    /** The line that BUG and WARN put into the bug table, after the offset of the file's name. */
+    /**
+     * The assembly with which BUG and WARN put their line number into the bug table, such as
+     * {@code 14472b - .; .short 123;}. The second group is the line number.
+     */
     private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
 
+    /** The counter on its own or as part of a number, but not as the end of a name. */
     private static final Pattern UNPASTED_COUNTER = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
+    /**
+     * The value of {@link #attributeDepth} and {@link #asmDepth} outside those constructs. No real depth reaches it.
+     */
     private static final int OUTSIDE = Integer.MAX_VALUE;
 
     private final String file;
     private final int firstLine;
+    /** All tokens so far, each followed by a space. */
     private final StringBuilder text = new StringBuilder();
+    /** A note for each new source line: its offset in {@link #text}, and its distance from the first line. */
     private final StringBuilder layout = new StringBuilder();
+    /** All identifiers so far. */
     private final Set<String> mentions = new HashSet<>();
+    /** The tags of the structs, unions and enums that the declaration defines. */
     private final List<String> tags = new ArrayList<>();
 
-    /** The tokens outside all brackets and the opening brackets, without attributes: {@code int * f ( ;}. */
+    /** The outline so far; see the class comment. */
     private final List<String> outline = new ArrayList<>();
 
-    /** The words and stars with which a statement in a block begins, without attributes. Null after any other token. */
-    private @Nullable List<String> statement;
+    /**
+     * The words and stars with which the current statement of a block begins, such as {@code extern int * f}. Null once
+     * another token has followed them. See {@link #watchForExternalDeclaration}.
+     */
+    private @Nullable List<String> statementStart;
 
     private int lastLine;
+    /** The length of {@link #text} up to the top-level opening brace; 0 if there is none yet. */
     private int headLength;
+    /** The number of open brackets of any kind. */
     private int depth;
-    /** The depth of the parentheses that follow the keyword of an attribute, until they close. */
+    /** While an {@code __attribute__} is being read, the depth inside its outer parentheses; else {@link #OUTSIDE}. */
     private int attributeDepth = OUTSIDE;
-    /** The depth of the parentheses that follow the keyword of an asm statement, until they close. */
+    /** While an {@code asm} statement is being read, the depth inside its parentheses; else {@link #OUTSIDE}. */
     private int asmDepth = OUTSIDE;
 
+    /** Whether something was seen that affects the object even if no code names this declaration. */
     private boolean hasEffect;
+    /** Whether a value of {@code __COUNTER__} may reach the object's code or data. */
     private boolean usesCounter;
 
     DeclarationBuilder(String file, int line) {
@@ -70,7 +107,7 @@ final class DeclarationBuilder {
         lastLine = line;
     }
 
-    /** Says where the following tokens are. */
+    /** Notes in the {@link #layout} that the next tokens come from this source line. */
     void moveTo(String currentFile, int line) {
         if (!currentFile.equals(file)) {
             layout.append(text.length())
@@ -85,38 +122,43 @@ final class DeclarationBuilder {
         }
     }
 
-    void pragma(String line) {
+    /** Adds a whole {@code #addPragma} line. */
+    void addPragma(String line) {
         text.append(line).append('\n');
         hasEffect = true;
     }
 
     /** Adds an identifier, a keyword or a number. */
-    void word(String word) {
+    void addWord(String word) {
         if (word.equals("__attribute__") || word.equals("__attribute")) {
             attributeDepth = Math.min(attributeDepth, depth + 1);
         } else if (ASM.contains(word)) {
             asmDepth = depth + 1;
+            // Assembly outside a function body is emitted in any case, or renames a symbol.
             hasEffect |= depth == 0;
-        } else if (depth >= attributeDepth) {
-            hasEffect |= EFFECTIVE_ATTRIBUTES.contains(word.replace("__", ""));
+        } else if (isInAttribute()) {
+            hasEffect |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
+        // A counter at the end of a name only makes the name unique. In a number or on its own, it is a value.
         if (Character.isDigit(word.charAt(0))) {
             usesCounter |= word.contains(Preprocessed.COUNTER);
         } else {
             usesCounter |= word.startsWith(Preprocessed.COUNTER);
             mentions.add(word);
         }
+        // __builtin_LINE() gives the line number as data, so the text must change when the line moves.
         append(word.equals("__builtin_LINE") ? word + lastLine : word);
     }
 
     /** Adds a string or character literal, with its quotes. */
-    void literal(String literal) {
+    void addLiteral(String literal) {
         if (depth == asmDepth) {
+            // The literal is the text of an asm statement.
             usesCounter |= hasUnpastedCounter(literal);
             append(literal.contains("__bug_table") ? withRelativeBugLine(literal) : literal);
             return;
         }
-        if (depth >= attributeDepth) {
+        if (isInAttribute()) {
             // An alias names its target in a string.
             mentions.add(literal.substring(1, literal.length() - 1));
         } else {
@@ -125,79 +167,129 @@ final class DeclarationBuilder {
         append(literal);
     }
 
-    /** A counter that is pasted to a name only makes the name unique. */
+    /** Whether the current token is inside the parentheses of an {@code __attribute__}. */
+    private boolean isInAttribute() {
+        return depth >= attributeDepth;
+    }
+
+    /** Whether assembly uses the counter as a value. At the end of a label it only makes the label unique. */
     private static boolean hasUnpastedCounter(String token) {
         return token.contains(Preprocessed.COUNTER)
                 && UNPASTED_COUNTER.matcher(token).find();
     }
 
+    /**
+     * Makes the line number in a bug table entry relative to the declaration's first line. A function that has only
+     * moved then keeps its text, and {@link MovedLines} corrects the number in the object.
+     */
     private String withRelativeBugLine(String assembly) {
         return BUG_LINE.matcher(assembly)
                 .replaceAll(match -> "$1+" + (Integer.parseInt(String.valueOf(match.group(2))) - firstLine));
     }
 
     /** Adds a bracket or an operator, and returns whether it ends the declaration. */
-    boolean punctuation(String token) {
+    boolean addPunctuation(String token) {
         append(token);
         char symbol = token.charAt(0);
         if (symbol == '{' && depth == 0) {
-            headLength = text.length();
-            if (TAGGED.contains(outlineFromEnd(3))) {
-                tags.add(outlineFromEnd(2));
-            }
+            beginBody();
         }
         if (symbol == '(' || symbol == '[' || symbol == '{') {
             depth++;
         } else if (symbol == ')' || symbol == ']' || symbol == '}') {
-            if (depth == attributeDepth) {
-                attributeDepth = OUTSIDE;
-            }
-            if (depth == asmDepth) {
-                asmDepth = OUTSIDE;
-            }
-            depth--;
+            closeBracket();
         }
-        return depth == 0 && (symbol == ';' || symbol == '}' && isFunctionDefinition());
+        // After the closing brace of a type or an initial value, the declaration goes on to a semicolon.
+        return depth == 0 && (symbol == ';' || (symbol == '}' && isFunctionDefinition()));
     }
 
+    /** Handles a top-level opening brace. If the outline now ends in "struct TAG" and the brace, it defines TAG. */
+    private void beginBody() {
+        headLength = text.length();
+        String keyword = outlineFromEnd(3);
+        String tag = outlineFromEnd(2);
+        if (TAG_KEYWORDS.contains(keyword)) {
+            tags.add(tag);
+        }
+    }
+
+    /** Leaves one level of brackets, which may end an attribute or an asm statement. */
+    private void closeBracket() {
+        if (depth == attributeDepth) {
+            attributeDepth = OUTSIDE;
+        }
+        if (depth == asmDepth) {
+            asmDepth = OUTSIDE;
+        }
+        depth--;
+    }
+
+    /** Adds any token to the text and, unless it belongs to an attribute, to the outline or the current statement. */
     private void append(String token) {
         text.append(token).append(' ');
-        if (depth == 0 && attributeDepth == OUTSIDE) {
-            outline.add(token);
-        }
         if (attributeDepth == OUTSIDE) {
-            followStatement(token);
+            if (depth == 0) {
+                outline.add(token);
+            }
+            watchForExternalDeclaration(token);
         }
     }
 
-    /** gcc applies what a block declares about an external name to the whole file, even if the block is dead code. */
-    private void followStatement(String token) {
-        List<String> start = statement;
-        if (start != null
-                && (Character.isJavaIdentifierStart(token.charAt(0)) || token.equals("*") && !start.isEmpty())) {
-            start.add(token);
-            return;
+    /**
+     * Watches for a statement inside a block that declares an external name, such as {@code extern int v;} or
+     * {@code int f(void);}. gcc applies such a declaration to the whole file, even if the function around it is never
+     * used. That function is therefore not removable.
+     */
+    private void watchForExternalDeclaration(String token) {
+        List<String> leadingWords = statementStart;
+        if (leadingWords != null) {
+            boolean isWord = Character.isJavaIdentifierStart(token.charAt(0));
+            boolean isPointerStar = token.equals("*") && !leadingWords.isEmpty();
+            if (isWord || isPointerStar) {
+                leadingWords.add(token);
+                return;
+            }
+            hasEffect |= declaresExternalName(leadingWords, token);
         }
-        if (start != null && start.size() > 1 && !start.get(start.size() - 1).contains(Preprocessed.COUNTER)) {
-            hasEffect |= start.contains("extern") || token.equals("(") && Collections.disjoint(start, NOT_IN_PROTOTYPE);
-        }
-        statement = "{};".contains(token) ? new ArrayList<>() : null;
+        boolean startsStatement = "{};".contains(token);
+        statementStart = startsStatement ? new ArrayList<>() : null;
     }
 
+    /** Whether a statement that begins with these words and this next token is a prototype or an extern variable. */
+    private static boolean declaresExternalName(List<String> leadingWords, String nextToken) {
+        // A declaration has at least a type and a name.
+        if (leadingWords.size() < 2) {
+            return false;
+        }
+        // A name made with the counter is unique, so no other code can refer to it.
+        String name = leadingWords.get(leadingWords.size() - 1);
+        if (name.contains(Preprocessed.COUNTER)) {
+            return false;
+        }
+        boolean isPrototype = nextToken.equals("(") && Collections.disjoint(leadingWords, NOT_IN_PROTOTYPE);
+        return isPrototype || leadingWords.contains("extern");
+    }
+
+    /** Returns a token of the outline, where 1 is the last; an empty string if the outline is too short. */
     private String outlineFromEnd(int distance) {
         return distance <= outline.size() ? outline.get(outline.size() - distance) : "";
     }
 
+    /** Whether the outline ends in a parameter list and a body, and is no initial value of a variable. */
     private boolean isFunctionDefinition() {
         return outlineFromEnd(1).equals("{") && outlineFromEnd(2).equals("(") && !outline.contains("=");
     }
 
-    /** Ends the declaration. Equal identifiers share the string in {@code words}, which saves most of the memory. */
+    /**
+     * Returns the finished declaration.
+     *
+     * @param words a pool through which equal identifiers share one string, which saves most of the memory
+     */
     Declaration build(Map<String, String> words) {
         List<String> shared = new ArrayList<>(mentions);
         shared.replaceAll(word -> words.computeIfAbsent(word, first -> first));
         boolean isType = outline.contains("{") && !outline.contains("(") && !outline.contains("=");
-        // The name of a function is data, in kallsyms and in __func__.
+        // Here a counter matters even at the end of a name, as a function's name is data in kallsyms and __func__.
         boolean counterInName = isFunctionDefinition() && outlineFromEnd(3).contains(Preprocessed.COUNTER);
         return new Declaration(
                 text.toString(),
@@ -212,24 +304,27 @@ final class DeclarationBuilder {
                 new Declaration.Lines(file, firstLine, lastLine));
     }
 
+    /** Returns the declared name if the declaration is removable, and otherwise an empty string. */
     private String nameIfRemovable() {
-        boolean staticInline = outline.contains("static") && outline.stream().anyMatch(INLINE::contains);
-        if (hasEffect || outline.contains("typedef") || outline.contains("{") && !staticInline) {
+        boolean hasBody = outline.contains("{");
+        boolean isStaticInline = outline.contains("static") && outline.stream().anyMatch(INLINE::contains);
+        if (hasEffect || outline.contains("typedef") || (hasBody && !isStaticInline)) {
             return "";
         }
-        Matcher shape = (outline.contains("(") ? FUNCTION : EXTERN_VARIABLE).matcher(String.join(" ", outline));
+        boolean hasParentheses = outline.contains("(");
+        // The variable "struct s (*p);" has the outline "struct s ( ;", which would pass for a prototype of s.
+        if (hasParentheses && TAG_KEYWORDS.contains(outlineFromEnd(4))) {
+            return "";
+        }
+        Matcher shape = (hasParentheses ? FUNCTION : EXTERN_VARIABLE).matcher(String.join(" ", outline));
         String name = shape.matches() ? String.valueOf(shape.group(1)) : "";
-        // "struct s (*p);" has the shape of a prototype.
-        return TAGGED.contains(outlineFromEnd(4)) && outline.contains("(")
-                        || IMPLICITLY_CALLED.matcher(name).matches()
-                ? ""
-                : name;
+        return IMPLICITLY_CALLED.matcher(name).matches() ? "" : name;
     }
 
-    /** The tags outside all brackets. The first mention of a tag there declares it for the rest of the file. */
+    /** Returns the tags in the outline. In C, the first mention of a tag there declares it for the rest of the file. */
     private List<String> declaredTags() {
         return IntStream.range(1, outline.size())
-                .filter(i -> TAGGED.contains(outline.get(i - 1)))
+                .filter(i -> TAG_KEYWORDS.contains(outline.get(i - 1)))
                 .mapToObj(outline::get)
                 .toList();
     }

@@ -9,8 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntUnaryOperator;
 
-/** An editable copy of a relocatable, little-endian ELF64 file. The constants are named as in {@code elf.h}. */
+/**
+ * An editable copy of a relocatable, little-endian ELF64 file, in which {@link MovedLines} corrects line numbers.
+ * Constants such as {@code SH_OFFSET} are the offsets of the fields of those names in the structs of {@code elf.h}.
+ * Fields of 16 bits are read with {@code getChar}, and of wider fields only the low 32 bits are read.
+ */
 final class ElfObject {
+    /** The magic number, then ELFCLASS64 and ELFDATA2LSB. */
     private static final String IDENTIFICATION = "\177ELF\2\1";
     private static final int E_SHOFF = 40;
     private static final int E_SHNUM = 60;
@@ -29,7 +34,9 @@ final class ElfObject {
     private static final int ST_VALUE = 8;
 
     private final ByteBuffer file;
+    /** The section headers, as views of {@link #file}. */
     private final List<ByteBuffer> headers = new ArrayList<>();
+    /** The name of each section, in the same order. */
     private final List<String> names = new ArrayList<>();
 
     ElfObject(byte[] contents) throws MustCompile {
@@ -47,6 +54,7 @@ final class ElfObject {
         }
     }
 
+    /** Reads a string that ends in a NUL. */
     private static String string(ByteBuffer file, int start) {
         int end = start;
         while (file.get(end) != 0) {
@@ -75,7 +83,10 @@ final class ElfObject {
         return file.slice(header.getInt(SH_OFFSET), header.getInt(SH_SIZE)).order(file.order());
     }
 
-    /** For a section that refers only to code and strings, returns the strings by the offsets of the references. */
+    /**
+     * Returns the strings that a section refers to through its relocations, by the offset of each reference in the
+     * section. References to code are skipped, and all others must be to strings.
+     */
     Map<Integer, String> stringReferences(String section) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
         ByteBuffer symbols = section(".symtab");
@@ -99,13 +110,16 @@ final class ElfObject {
     byte[] replacing(String section, byte[] contents, IntUnaryOperator newOffset) throws MustCompile {
         ByteBuffer relocations = section(".rela" + section);
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
+            // The first field of a relocation is its offset in the section.
             relocations.putLong(entry, newOffset.applyAsInt(relocations.getInt(entry)));
         }
         header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
-        int table = (file.limit() + contents.length + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
-        ByteBuffer result = ByteBuffer.allocate(table + headers.size() * SECTION_HEADER_BYTES)
+        // The section table must be aligned to 8 bytes.
+        int endOfContents = file.limit() + contents.length;
+        int sectionTableOffset = (endOfContents + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
+        ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)
                 .order(file.order());
-        result.put(file.array()).put(contents).putLong(E_SHOFF, table).position(table);
+        result.put(file.array()).put(contents).putLong(E_SHOFF, sectionTableOffset).position(sectionTableOffset);
         headers.forEach(result::put);
         return result.array();
     }

@@ -7,17 +7,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A hash for each declaration of a translation unit, over its text and over how the names in it were declared. A
- * declaration with a new hash can give a new error or warning, even if it is dead code.
+ * Finds the declarations in which a change to headers could cause a new error or warning. Even an unused inline
+ * function can stop compiling, for example when a prototype that it calls has changed.
+ *
+ * <p>The <em>fingerprint</em> of a declaration is a hash of its text, and of how each name in it was declared before. A
+ * declaration whose fingerprint the base also has is known to compile. The others must be shown to the compiler.
  */
 public final class Fingerprints {
+    /** An odd number with well-mixed bits: 2^64 divided by the golden ratio. */
     private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
+    /** The fingerprints of the common headers that precede this code, or null. */
     private final @Nullable Fingerprints prefix;
 
     /** For each identifier that is declared after the prefix, a hash of how it was declared. */
     private final Map<String, Long> scope = new HashMap<>();
 
+    /** The fingerprints of the declarations after the prefix. */
     private final Set<Long> hashes = new HashSet<>();
 
     private Fingerprints(@Nullable Fingerprints prefix) {
@@ -51,11 +57,13 @@ public final class Fingerprints {
         for (String name : declaration.mentions()) {
             long declared = lookUp(name);
             fingerprint += declared * name.hashCode();
+            // We do not parse types or variables. So the first mention of a name in one is taken to declare it.
             if (declared == 0 && declaration.isAlwaysLive()) {
                 addToScope(name, "mentioned");
             }
         }
         hashes.add(fingerprint);
+        // The key "tag NAME" records that a struct, union or enum was declared, so that only the first time counts.
         for (String tag : declaration.declaredTags()) {
             if (lookUp("tag " + tag) == 0) {
                 addToScope("tag " + tag, "declared");
@@ -63,15 +71,18 @@ public final class Fingerprints {
             }
         }
         declaration.tags().forEach(tag -> addToScope(tag, "complete"));
+        // Users of a function depend on its signature, and not on its body.
         if (!declaration.isAlwaysLive()) {
             addToScope(declaration.name(), declaration.text().substring(0, declaration.headLength()));
         }
     }
 
+    /** Mixes one more fact about a name into its hash. */
     private void addToScope(String name, String definition) {
         scope.put(name, (lookUp(name) + definition.hashCode()) * HASH_MULTIPLIER);
     }
 
+    /** Returns the hash of how a name was declared so far, or 0 if it is unknown. */
     private long lookUp(String name) {
         Long declared = scope.get(name);
         if (declared != null) {

@@ -6,21 +6,35 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** An object's {@code .debug_line}, as GNU as writes it. See section 6.2 of DWARF 5. */
+/**
+ * Corrects the line numbers in an object's {@code .debug_line}, for {@link MovedLines}. See section 6.2 of DWARF 5.
+ * Only the format that GNU as writes is understood.
+ *
+ * <p>The section has a header with the source files, and then a program for a small state machine. The program's
+ * instructions change the registers {@code file} and {@code line}, and some of them emit a row of the line table. This
+ * class runs the program and copies it. Before each row whose line has moved by another amount than the last one, it
+ * inserts an instruction that advances the line.
+ */
 final class LineProgram {
+    private static final int DWARF_VERSION = 5;
+
     private static final String SECTION = ".debug_line";
 
     // Offsets in the header.
-    private static final int VERSION = 4;
-    private static final int LINE_BASE = 15;
-    private static final int LINE_RANGE = 16;
-    private static final int OPCODE_BASE = 17;
+    private static final int VERSION_OFFSET = 4;
+    private static final int LINE_BASE_OFFSET = 15;
+    private static final int LINE_RANGE_OFFSET = 16;
+    private static final int OPCODE_BASE_OFFSET = 17;
 
-    /** One column: the path, as DW_FORM_line_strp. */
+    /** The expected description of the directory table. It has one column: the path, as DW_FORM_line_strp. */
     private static final byte[] DIRECTORY_FORMAT = {1, 1, 0x1f};
-    /** Two columns: the path, and the index of its directory as DW_FORM_udata. */
+    /**
+     * The expected description of the file table. It has two columns: the path, and the index of its directory as
+     * DW_FORM_udata.
+     */
     private static final byte[] FILE_FORMAT = {2, 1, 0x1f, 2, 0x0f};
 
+    // The opcodes, named as in the standard. END_SEQUENCE is the second opcode of an EXTENDED instruction.
     private static final int EXTENDED = 0;
     private static final int COPY = 1;
     private static final int ADVANCE_LINE = 3;
@@ -32,7 +46,9 @@ final class LineProgram {
     private final ByteBuffer in;
     private final List<String> files = new ArrayList<>();
 
+    /** The state machine's register for the number of the source file. */
     private int file = 1;
+    /** The state machine's register for the line, in the old program. */
     private int line = 1;
     /** How far the new program's line is ahead of the old program's. */
     private int shift;
@@ -50,7 +66,8 @@ final class LineProgram {
 
     /** Refuses a debug section unless it is a single unit of 32-bit DWARF 5. */
     static void requireOneUnit(ByteBuffer section) throws MustCompile {
-        if (section.getInt(0) != section.limit() - Integer.BYTES || section.getChar(VERSION) != 5) {
+        // A unit starts with its length, which does not count that field itself.
+        if (section.getInt(0) != section.limit() - Integer.BYTES || section.getChar(VERSION_OFFSET) != DWARF_VERSION) {
             throw new MustCompile("the debug information is not one unit of DWARF 5");
         }
     }
@@ -60,10 +77,12 @@ final class LineProgram {
         return files;
     }
 
+    /** Reads the tables of directories and files, and stops at the program's first instruction. */
     private void readHeader() throws MustCompile {
         requireOneUnit(in);
         Map<Integer, String> strings = object.stringReferences(SECTION);
-        in.position(OPCODE_BASE + in.get(OPCODE_BASE));
+        // Skip the opcode base, and the number of operands of each standard opcode below it.
+        in.position(OPCODE_BASE_OFFSET + in.get(OPCODE_BASE_OFFSET));
         List<String> directories = new ArrayList<>();
         for (int left = readTableSize(DIRECTORY_FORMAT); left > 0; left--) {
             directories.add(readPath(strings));
@@ -75,6 +94,7 @@ final class LineProgram {
         }
     }
 
+    /** Checks that a table has the expected columns, and returns its number of rows. */
     private int readTableSize(byte[] format) throws MustCompile {
         for (byte expected : format) {
             if (in.get() != expected) {
@@ -84,6 +104,7 @@ final class LineProgram {
         return Leb128.unsigned(in);
     }
 
+    /** Reads a reference to a path. In an object that is not linked yet, its relocation says which string it means. */
     private String readPath(Map<Integer, String> strings) throws MustCompile {
         String path = strings.get(in.position());
         if (path == null) {
@@ -96,16 +117,18 @@ final class LineProgram {
     /** Returns the whole object, with an advance of the line inserted before each row that needs one. */
     byte[] renumber(MovedLines moved) throws MustCompile {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
+        // The new offset of each old byte, for moving the relocations.
         int[] newOffsets = new int[in.limit()];
         int copied = 0;
         while (copied < in.limit()) {
+            // The first round copies the header, which was read already. Each later round copies one instruction.
             boolean inHeader = copied == 0;
             if (!inHeader && execute()) {
-                int wanted = moved.newLine(files.get(file), line) - line;
-                if (wanted != shift) {
+                int wantedShift = moved.newLine(files.get(file), line) - line;
+                if (wantedShift != shift) {
                     out.write(ADVANCE_LINE);
-                    out.writeBytes(Leb128.encodeSigned(wanted - shift));
-                    shift = wanted;
+                    out.writeBytes(Leb128.encodeSigned(wantedShift - shift));
+                    shift = wantedShift;
                 }
             }
             for (; copied < in.position(); copied++) {
@@ -114,6 +137,7 @@ final class LineProgram {
             }
         }
         ByteBuffer program = ByteBuffer.wrap(out.toByteArray()).order(in.order());
+        // Update the unit's length.
         program.putInt(0, out.size() - Integer.BYTES);
         return object.replacing(SECTION, program.array(), offset -> newOffsets[offset]);
     }
@@ -121,8 +145,9 @@ final class LineProgram {
     /** Executes the next instruction, and returns whether it adds a row with a line. */
     private boolean execute() {
         int opcode = Byte.toUnsignedInt(in.get());
-        if (opcode >= in.get(OPCODE_BASE)) {
-            line += in.get(LINE_BASE) + (opcode - in.get(OPCODE_BASE)) % Byte.toUnsignedInt(in.get(LINE_RANGE));
+        if (opcode >= in.get(OPCODE_BASE_OFFSET)) {
+            // A special opcode encodes an advance of the line and of the address, and emits a row.
+            line += in.get(LINE_BASE_OFFSET) + (opcode - in.get(OPCODE_BASE_OFFSET)) % Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
             return true;
         }
         switch (opcode) {
@@ -139,7 +164,8 @@ final class LineProgram {
             case SET_FILE -> file = Leb128.unsigned(in);
             case FIXED_ADVANCE_PC -> in.getChar();
             default -> {
-                for (int operands = in.get(OPCODE_BASE + opcode); operands > 0; operands--) {
+                // Skip the operands, whose number is in the header.
+                for (int operands = in.get(OPCODE_BASE_OFFSET + opcode); operands > 0; operands--) {
                     Leb128.unsigned(in);
                 }
             }

@@ -5,7 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 
-/** The new numbers of the lines in changed headers that one object has code from. */
+/**
+ * How far the lines that one object uses have moved in the changed headers. An edit to a header shifts the inline
+ * functions below it. An object that uses those keeps its code, but its debug information and its table of BUG and WARN
+ * sites need the new numbers. {@link TranslationUnit} collects the shifts, and {@link #applyTo} corrects the object.
+ */
 public final class MovedLines {
     /** In {@code struct bug_entry}, a line of 16 bits follows the offset of the file's name. */
     private static final int BUG_LINE_OFFSET = Integer.BYTES;
@@ -13,12 +17,18 @@ public final class MovedLines {
     private record Place(String path, int line) {}
 
     private final ChangedHeaders headers;
+    /** The distance that each line of the base has moved. */
     private final Map<Place, Integer> shifts = new HashMap<>();
 
     MovedLines(ChangedHeaders headers) {
         this.headers = headers;
     }
 
+    /**
+     * Records that a declaration now starts at the line {@code newFirst}.
+     *
+     * @throws MustCompile if it moved in a file that the series does not change, or parts of one line moved differently
+     */
     void add(Declaration.Lines old, int newFirst) throws MustCompile {
         int shift = newFirst - old.first();
         if (!headers.contains(old.file())) {

@@ -11,19 +11,33 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The output of {@code gcc -E}, split into top-level declarations. */
+/**
+ * The output of {@code gcc -E}, split into top-level {@link Declaration}s. A {@link Parser} makes it.
+ *
+ * <p>The output consists of code, pragmas and <em>line markers</em> such as {@code # 12 "mm/swap.h" 2}, which give the
+ * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
+ * each declaration ends. Rare syntax that could be misread throws {@link MustCompile}.
+ */
 public final class Preprocessed {
-    /** The fixed definition of {@code __COUNTER__}. Otherwise one more use would rename all that follows. */
+    /**
+     * The word that gcc is told to put in place of {@code __COUNTER__}. With the real counter, one more use in a header
+     * would change all the generated names after it.
+     */
     public static final String COUNTER = "PAGETWIN_COUNTER";
 
+    /** The characters of which operators with several characters consist. */
     private static final String OPERATORS = "+-<>=&|!/%^.:";
+    /** C's other spellings of braces and square brackets, which would upset the counting of brackets. */
     private static final Pattern DIGRAPH = Pattern.compile("<[%:]|[%:]>");
 
     private final List<Declaration> declarations = new ArrayList<>();
+    /** The files that the line markers have named. */
     private final Set<String> files = new HashSet<>();
     private final Parser parser;
 
+    /** The declaration that is being read, or null between declarations. */
     private @Nullable DeclarationBuilder unfinished;
+    /** The source file of the line that is being read. */
     private String file = "";
     private int line;
 
@@ -31,10 +45,15 @@ public final class Preprocessed {
         this.parser = parser;
     }
 
-    /** Parses many outputs. Most of their text comes from the same headers, and is parsed only once. */
+    /**
+     * Parses many outputs. Most of their text comes from the same headers. So an output is cut into <em>pieces</em>
+     * wherever it enters or leaves a file, and each distinct piece of a header is parsed only once.
+     */
     public static final class Parser {
         private final UnaryOperator<String> treePath;
+        /** The parsed pieces of headers, by their text. */
         private final Map<String, Preprocessed> pieces = new HashMap<>();
+        /** A pool of identifiers, which all declarations share. */
         private final Map<String, String> words = new HashMap<>();
 
         /** Takes a function that turns gcc's name of a file into its path in the tree. */
@@ -64,15 +83,19 @@ public final class Preprocessed {
         /** Finds the next line marker that enters or leaves a file. Such a marker has flags after the name. */
         private static int endOfPiece(String output, int start) {
             for (int at = output.indexOf("\n# ", start); at >= 0; at = output.indexOf("\n# ", at + 1)) {
-                if (!output.startsWith("\"", output.indexOf('\n', at + 1) - 1)) {
+                int endOfMarker = output.indexOf('\n', at + 1);
+                boolean endsWithFileName = output.startsWith("\"", endOfMarker - 1);
+                if (!endsWithFileName) {
                     return at + 1;
                 }
             }
             return output.length();
         }
 
+        /** Parses a piece, or takes it from the cache, and adds it to the whole output. */
         private void append(String text, Preprocessed whole) throws MustCompile {
             if (whole.unfinished != null) {
+                // A declaration goes on across an #include, so this piece cannot be parsed on its own.
                 whole.read(text);
                 return;
             }
@@ -114,14 +137,18 @@ public final class Preprocessed {
         return marker.substring(marker.indexOf('"') + 1, marker.lastIndexOf('"'));
     }
 
+    /** Reads a line marker or a pragma. The {@code #define} and {@code #undef} lines of {@code gcc -dU} are skipped. */
     private void readDirective(String text) {
         if (text.startsWith("# ")) {
-            line = Integer.parseUnsignedInt(text, 2, text.indexOf(' ', 2), 10) - 1;
+            int numberStart = "# ".length();
+            int nextLine = Integer.parseUnsignedInt(text, numberStart, text.indexOf(' ', numberStart), 10);
+            // The caller adds 1 after each line, also after this marker.
+            line = nextLine - 1;
             file = parser.treePath.apply(markedFile(text));
             files.add(file);
         } else if (!text.startsWith("#define ") && !text.startsWith("#undef ")) {
             boolean standsAlone = unfinished == null;
-            current().pragma(text);
+            currentDeclaration().addPragma(text);
             if (standsAlone) {
                 finishDeclaration();
             }
@@ -139,9 +166,9 @@ public final class Preprocessed {
                     if (text.startsWith("R\"", lexer.end() - 1)) {
                         throw new MustCompile("may have a raw string");
                     }
-                    current().word(lexer.text());
+                    currentDeclaration().addWord(lexer.text());
                 }
-                case LITERAL -> current().literal(lexer.text());
+                case LITERAL -> currentDeclaration().addLiteral(lexer.text());
                 case PUNCTUATION -> readPunctuation(lexer);
                 default -> throw new MustCompile("has a comment after preprocessing");
             }
@@ -158,7 +185,7 @@ public final class Preprocessed {
         if (token.length() > 1 && hasDigraph(token)) {
             throw new MustCompile("has a digraph");
         }
-        if (current().punctuation(token)) {
+        if (currentDeclaration().addPunctuation(token)) {
             finishDeclaration();
         }
     }
@@ -169,14 +196,15 @@ public final class Preprocessed {
         return possible && DIGRAPH.matcher(operators).find();
     }
 
-    private DeclarationBuilder current() {
+    /** Returns the declaration that is being read, and starts one if there is none. */
+    private DeclarationBuilder currentDeclaration() {
         DeclarationBuilder builder = unfinished == null ? new DeclarationBuilder(file, line) : unfinished;
         unfinished = builder;
         return builder;
     }
 
     private void finishDeclaration() {
-        declarations.add(current().build(parser.words));
+        declarations.add(currentDeclaration().build(parser.words));
         unfinished = null;
     }
 }

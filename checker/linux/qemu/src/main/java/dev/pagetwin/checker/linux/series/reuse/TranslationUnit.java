@@ -12,21 +12,29 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The declarations that the compiler sees for one object. An inline function, a prototype or an extern variable is
- * <em>live</em> if a live declaration names it; all other declarations are always live. Two units with the same live
- * declarations give the same code and data.
+ * The declarations that the compiler sees for one object, and which of them are <em>live</em>, that is, can affect the
+ * object. An inline function, a prototype or an extern variable is live only if a live declaration names it. All other
+ * declarations are always live.
  *
- * <p>A unit can continue another, so that the precompiled headers are analysed only once.
+ * <p>Two units with the same live declarations give the same code and data. {@link #movedSince} makes that comparison,
+ * and so tells whether an object can be reused after a change to headers.
+ *
+ * <p>A unit can continue another, its <em>prefix</em>, so that the headers which most files start with are analysed
+ * only once.
  */
 public final class TranslationUnit {
 
     private final @Nullable TranslationUnit prefix;
+    /** All declarations in order, including those of the prefix. */
     private final List<Declaration> declarations = new ArrayList<>();
+    /** The indexes of the live declarations. */
     private final BitSet live = new BitSet();
 
-    // The other fields hold only what this unit adds to its prefix.
+    /** The files that this unit reads after its prefix. */
     private final Set<String> files;
+    /** The indexes of this unit's own declarations that become live when their name is used. */
     private final Map<String, List<Integer>> indexesByName = new HashMap<>();
+    /** The names that live declarations mention, apart from those that the prefix has already. */
     private final Set<String> liveNames = new HashSet<>();
 
     private TranslationUnit(@Nullable TranslationUnit prefix, Set<String> files) {
@@ -57,10 +65,12 @@ public final class TranslationUnit {
         return unit;
     }
 
+    /** Whether a live declaration mentions a name. */
     private boolean isLive(String name) {
-        return liveNames.contains(name) || prefix != null && prefix.isLive(name);
+        return liveNames.contains(name) || (prefix != null && prefix.isLive(name));
     }
 
+    /** Marks the declarations at these indexes as live, and then all that they name, directly or not. */
     private void markLive(Deque<Integer> pending) {
         while (!pending.isEmpty()) {
             int index = pending.remove();
@@ -84,12 +94,12 @@ public final class TranslationUnit {
     }
 
     /**
-     * Returns where the live code of the base's unit now is.
+     * Checks that this unit has the same live declarations as the base's unit, and returns how their lines have moved.
      *
      * @throws MustCompile if the live code differs by more than its position
      */
     public MovedLines movedSince(TranslationUnit base, ChangedHeaders headers) throws MustCompile {
-        // kbuild's list of the object's dependencies is reused with it.
+        // A reused object keeps kbuild's list of its dependencies, so that list must still be right.
         if (!files.equals(base.files)) {
             throw new MustCompile("includes other files");
         }
@@ -100,6 +110,7 @@ public final class TranslationUnit {
             throw new MustCompile("uses other declarations");
         }
         MovedLines moved = new MovedLines(headers);
+        // Walk the live declarations of both units in step.
         int baseIndex = -1;
         for (int index = live.nextSetBit(0); index >= 0; index = live.nextSetBit(index + 1)) {
             baseIndex = base.live.nextSetBit(baseIndex + 1);

@@ -19,8 +19,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The options that are requested from Kconfig.
+ * The input for Kconfig: the user's {@code --config} file, combined with the options that pagetwin needs. The file is
+ * either a <em>fragment</em>, which goes on top of pagetwin's small default config, or a <em>full</em> .config such as
+ * a distribution's. Options are named with their prefix {@code CONFIG_}.
  *
+ * @param debug the kernel's debug checks to switch on
  * @param origin the file of {@code --config}, for messages
  * @param user the user's options in order; within a Kconfig choice the last one wins
  * @param full whether the user gave a whole .config and not a fragment
@@ -54,8 +57,9 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         try {
             String text = file.equals(ANDROID) ? KernelConfig.android() : new String(Files.readAllBytes(file), UTF_8);
             Map<String, String> user = parse(file.toString(), text);
+            // Kconfig writes this option into every .config, and nobody would put it in a fragment.
             boolean full = user.containsKey("CONFIG_CC_VERSION_TEXT");
-            if (user.isEmpty() || full && !user.containsKey("CONFIG_ARM64")) {
+            if (user.isEmpty() || (full && !user.containsKey("CONFIG_ARM64"))) {
                 throw new BadInput(file + (full ? ": is another architecture's config" : ": sets no option")
                         + "; give a fragment or an arm64 .config");
             }
@@ -84,12 +88,18 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
                 append(values, sides[0], sides[1]);
             } else if (UNSET.matcher(line).matches()) {
                 append(values, line.split(" ")[1], "n");
-            } else if (UNSET.matcher(line).lookingAt() || !line.isEmpty() && !line.startsWith("#")) {
+            } else if (isMalformed(line)) {
                 throw new BadInput(origin + ":" + number + ": found '" + Output.oneLine(line)
                         + "', expected CONFIG_NAME=VALUE or '# CONFIG_NAME is not set'");
             }
         }
         return values;
+    }
+
+    /** Whether a line that sets no option is an error: it is no comment, or has text after "is not set". */
+    private static boolean isMalformed(String line) {
+        boolean isBlankOrComment = line.isEmpty() || line.startsWith("#");
+        return UNSET.matcher(line).lookingAt() || !isBlankOrComment;
     }
 
     /** Sets an option and moves it to the end of the map. */
@@ -98,6 +108,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         values.put(option, value);
     }
 
+    /** Returns a copy without these of the user's options. */
     public ConfigRequest without(Set<String> options) {
         Map<String, String> rest = new LinkedHashMap<>(user);
         options.forEach(rest::remove);
@@ -109,6 +120,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         return !full && user.containsKey(option);
     }
 
+    /** Returns the options without which pagetwin cannot test the kernel. */
     public List<String> required() {
         List<String> required = new ArrayList<>(KernelConfig.required());
         required.addAll(debug.options());
@@ -126,6 +138,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         return text.toString();
     }
 
+    /** Adds the user's fragment to the default options in {@code values}, and returns that map. */
     private Map<String, String> addFragment(Map<String, String> values) {
         // Makes the partition parsers optional, so that allnoconfig drops them.
         values.put("CONFIG_PARTITION_ADVANCED", "y");
@@ -143,8 +156,9 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         Map<String, String> values = new LinkedHashMap<>(user);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);
         BASICS.forEach(option -> values.put(option, "y"));
-        // We pass debug flags of our own, and these files exist only where the config was made.
+        // pagetwin passes its own flags for debug information.
         values.keySet().removeIf(option -> option.startsWith("CONFIG_DEBUG_INFO"));
+        // These options name files that exist only on the machine where the config was made.
         options("SYSTEM_TRUSTED_KEYS SYSTEM_REVOCATION_KEYS MODULE_SIG_KEY INITRAMFS_SOURCE")
                 .forEach(values::remove);
         return values;

@@ -9,8 +9,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * The condition of an {@code #if}, reduced to the options and macros that it tests. Any other test, such as a
- * comparison, counts as satisfiable both ways.
+ * The condition of an {@code #if}, reduced to a boolean formula over config options and macros. For example,
+ * {@code defined(CONFIG_A) && !IS_ENABLED(CONFIG_B)} becomes {@code All(A on, B off)}. Any other test, such as a
+ * comparison, has an unknown value. Coverage uses formulas to tell why a line was not built.
  */
 public sealed interface Formula {
     /** An option or a macro that must be on, or off. */
@@ -25,7 +26,11 @@ public sealed interface Formula {
     /** A disjunction. */
     record Any(List<Formula> parts) implements Formula {}
 
-    /** Returns the condition under which the expression with these tokens has this value. */
+    /**
+     * Parses the tokens of a condition. Negations are pushed down to the literals.
+     *
+     * @param value true for the formula under which the condition holds, false for the one under which it fails
+     */
     static Formula parse(List<String> words, boolean value) {
         if (indexOutsideParentheses(words, "?") >= 0) {
             return new Opaque(Truth.UNKNOWN);
@@ -41,6 +46,7 @@ public sealed interface Formula {
             }
         }
         String first = words.isEmpty() ? "" : words.get(0);
+        // Apart from "!", these words leave the value of their operand as it is.
         if (first.matches("!|if|defined|IS_(ENABLED|BUILTIN|REACHABLE)")) {
             boolean negates = first.equals("!");
             return parse(words.subList(1, words.size()), negates ? !value : value);
@@ -61,7 +67,8 @@ public sealed interface Formula {
         }
         if (this instanceof Literal literal) {
             boolean on = options.contains(literal.name);
-            return on || literal.name.startsWith("CONFIG_") ? Truth.of(on == literal.on) : Truth.UNKNOWN;
+            boolean isKnown = on || literal.name.startsWith("CONFIG_");
+            return isKnown ? Truth.of(on == literal.on) : Truth.UNKNOWN;
         }
         if (this instanceof Any disjunction) {
             return disjunction.parts.stream()
@@ -81,7 +88,7 @@ public sealed interface Formula {
         return -1;
     }
 
-    /** The parenthesis that closes the one at this index; for any other word, the same index. */
+    /** Returns the index of the parenthesis that closes the one at {@code start}; for any other word, {@code start}. */
     private static int closing(List<String> words, int start) {
         int depth = 0;
         for (int i = start; i < words.size(); i++) {
@@ -98,8 +105,11 @@ public sealed interface Formula {
     }
 
     /**
-     * Returns the options that this formula needs besides those that are {@code on}, or nothing if it needs one of
-     * those off.
+     * Returns the config options that would have to be switched on to make this formula true. Of alternatives, the one
+     * with the fewest options is chosen. Unknown tests are assumed to hold.
+     *
+     * @param on tells which options are on now
+     * @return an empty set if no option is missing; an empty optional if an option that is on would have to be off
      */
     default Optional<Set<String>> lacks(Predicate<String> on) {
         if (this instanceof Opaque) {

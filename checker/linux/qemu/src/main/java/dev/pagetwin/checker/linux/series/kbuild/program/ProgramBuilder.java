@@ -37,23 +37,38 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles a {@link UserProgram} in the sandbox, against a tree's headers, and packs it for a guest. It needs no built
- * kernel, so an error shows first.
+ * Compiles a {@link UserProgram} for arm64, and packs it into a cpio archive for a guest. There are three cases:
+ *
+ * <ul>
+ *   <li>A binary is packed as it is, with the shared libraries that it needs.
+ *   <li>A user's C files are copied to a work directory and compiled there.
+ *   <li>A kernel selftest is compiled in a copy of the parts of the tree that selftests need.
+ * </ul>
+ *
+ * <p>The script {@code user-program.sh} does the compiling in the sandbox, against the UAPI headers of the tree if
+ * there is one. No built kernel is needed, so an error in the program shows before the long kernel build.
  *
  * @param linux the tree under test, or null
  * @param version the files in which that tree differs from the disk
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
-    /** The paths that {@code make headers} can see. Its result serves every series that leaves them alone. */
-    private static final String FOR_HEADERS =
+    /** The paths that are copied for {@code make headers}. A series that changes none reuses the cached headers. */
+    private static final String PATHS_FOR_HEADERS =
             "Makefile scripts include/uapi include/asm-generic/Kbuild arch/arm64/Makefile"
                     + " arch/arm64/tools arch/arm64/include/uapi arch/arm64/include/asm/Kbuild arch/arm64/kernel/Makefile.syscalls";
 
-    private static final String FOR_SELFTESTS = UserProgram.SELFTESTS
+    /** The paths that are copied to build a selftest. */
+    private static final String PATHS_FOR_SELFTESTS = UserProgram.SELFTESTS
             + " tools/arch tools/build tools/include tools/lib tools/scripts scripts include lib mm arch/arm64/include arch/arm64/tools";
-    private static final String FOR_FILES =
+    /** The selftest headers that are copied for a user's C files. */
+    private static final String PATHS_FOR_C_FILES =
             UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
-    private static final Pattern NEEDED = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
+    /** A library or the dynamic loader in the output of readelf. The group is its file name. */
+    private static final Pattern NEEDED_LIBRARY = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
+    /** An error of the compiler or the linker. */
+    private static final Pattern ERROR = Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find");
+
+    /** The most lines of compiler output that are shown. */
     private static final int ERROR_LINES = 20;
 
     /** The C file that is linked with those of the user. */
@@ -69,7 +84,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache builds = new BuildCache(setup.cache().root())) {
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
-            if (program.tree() != null || program.file().toString().endsWith(".c")) {
+            boolean needsCompiling = program.tree() != null || program.file().toString().endsWith(".c");
+            if (needsCompiling) {
                 Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
             } else {
                 archive.file(path, Files.readAllBytes(program.file()));
@@ -95,6 +111,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
     }
 
+    /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
         Path selftestTree = program.tree();
         Path tree = linux == null ? selftestTree : linux;
@@ -107,54 +124,55 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                     || !UserProgram.hasMain(file, read(selftestTree, file).text())) {
                 throw new BadInput(file + ": no such program in " + selftestTree + "; give a C file with main()");
             }
-            copy(selftestTree, FOR_SELFTESTS, work);
+            copyFromTree(selftestTree, PATHS_FOR_SELFTESTS, work);
         } else {
             files = copySources(program, work.resolve("program"));
             Files.writeString(work.resolve(RUNTIME), Resource.text(ProgramBuilder.class, RUNTIME));
             if (tree != null) {
-                copy(tree, FOR_FILES, work);
+                copyFromTree(tree, PATHS_FOR_C_FILES, work);
             }
         }
-        Path headers = tree == null ? work.resolve("none") : headers(tree, builds);
-        return Files.readAllBytes(step(work, headers, selftestTree == null ? "file" : "selftest", files));
+        Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, builds);
+        return Files.readAllBytes(runStep(work, headers, selftestTree == null ? "file" : "selftest", files));
     }
 
     /**
-     * Copies a user's C files and their headers, as they lie to each other. Returns the C files, relative to
-     * {@code to}.
+     * Copies a user's C files and their headers, and keeps their relative positions so that includes still work.
+     * Returns the paths of the C files, relative to {@code to}.
      */
     private static List<String> copySources(UserProgram program, Path to) throws IOException {
         List<Path> sources = Stream.concat(Stream.of(program.file()), program.moreSources().stream())
                 .map(source -> source.toAbsolutePath().normalize())
                 .distinct()
                 .toList();
-        Path top = Directories.parent(sources.get(0));
+        // The first loop below moves this up to the deepest directory that contains all files.
+        Path root = Directories.parent(sources.get(0));
         Set<Path> files = new HashSet<>(sources);
         sources.forEach(source -> files.addAll(UserProgram.headersOf(source)));
         for (Path file : files) {
-            while (!file.startsWith(top)) {
-                top = Directories.parent(top);
+            while (!file.startsWith(root)) {
+                root = Directories.parent(root);
             }
         }
         for (Path file : files) {
-            Path copy = to.resolve(top.relativize(file));
+            Path copy = to.resolve(root.relativize(file));
             Files.createDirectories(Directories.parent(copy));
             Files.copy(file, copy);
         }
-        return sources.stream().map(top::relativize).map(Path::toString).toList();
+        return sources.stream().map(root::relativize).map(Path::toString).toList();
     }
 
     /** Returns the cached result of {@code make headers} for a tree. */
-    private Path headers(Path tree, BuildCache builds) throws IOException {
+    private Path installedHeaders(Path tree, BuildCache builds) throws IOException {
         StringBuilder key = new StringBuilder(script());
-        for (String path : files(tree, FOR_HEADERS)) {
+        for (String path : listSources(tree, PATHS_FOR_HEADERS)) {
             key.append(Digest.of(path, read(tree, path).toString()));
         }
         Path headers = builds.result(Digest.of(key.toString()));
         if (!Files.exists(headers)) {
             Directories.withTemporary(Directories.parent(headers), work -> {
-                copy(tree, FOR_HEADERS, work);
-                Path installed = step(work, headers, "headers", List.of("make headers"));
+                copyFromTree(tree, PATHS_FOR_HEADERS, work);
+                Path installed = runStep(work, headers, "headers", List.of("make headers"));
                 // Another run may have been faster.
                 if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
                     throw new IOException("the headers cannot be moved");
@@ -169,11 +187,13 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Runs one step of user-program.sh, and returns its result. A link is refused, as it could lead out of the sandbox.
+     * Runs one step of user-program.sh in the sandbox, and returns the file or directory that it made. A symbolic link
+     * is refused as a result, since it could lead out of the sandbox.
      *
+     * @param step {@code headers}, {@code selftest} or {@code file}
      * @throws BadInput with the compiler's errors
      */
-    private Path step(Path work, Path headers, String step, List<String> files) {
+    private Path runStep(Path work, Path headers, String step, List<String> files) {
         String file = String.join(" ", files);
         Toolchain tools = setup.toolchain();
         Path libc = setup.libc();
@@ -191,8 +211,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 && (Files.isRegularFile(output) || Files.isDirectory(output))) {
             return output;
         }
-        boolean lacksAFile = step.equals("file") && result.err().contains("undefined reference");
-        String advice = lacksAFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
+        boolean mayLackSourceFile = step.equals("file") && result.err().contains("undefined reference");
+        String advice = mayLackSourceFile ? "; quote all C files of a program together, as in 'main.c util.c'" : "";
         throw compileError(
                 file + ": does not compile" + advice,
                 result.err().replace(work + "/src/", "").lines().toList());
@@ -200,8 +220,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
 
     private static BadInput compileError(String heading, List<String> lines) {
         List<String> errors = lines.stream()
-                .filter(Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find")
-                        .asPredicate())
+                .filter(ERROR.asPredicate())
                 .toList();
         return new BadInput(Stream.concat(
                         Stream.of(heading),
@@ -209,6 +228,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 .toList());
     }
 
+    /** Returns the series' changes if this is the tree under test. A selftest may also come from another tree. */
     private Overlay overlay(Path tree) throws IOException {
         return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
     }
@@ -218,13 +238,14 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Lists the sources at or below some paths. A link comes after what is below it, so nothing is written through one.
+     * Lists the sources at or below some paths, which are separated by spaces. The order is reversed, so that a
+     * symbolic link comes after the paths below it, and {@link #copyFromTree} never writes through one.
      */
-    private Set<String> files(Path tree, String paths) throws IOException {
+    private Set<String> listSources(Path tree, String paths) throws IOException {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
         for (String root : paths.split(" ")) {
-            Path top = tree.resolve(root);
-            List<Path> onDisk = Files.isRegularFile(top) ? List.of(top) : Directories.files(top);
+            Path start = tree.resolve(root);
+            List<Path> onDisk = Files.isRegularFile(start) ? List.of(start) : Directories.files(start);
             onDisk.forEach(file -> found.add(tree.relativize(file).toString()));
             for (String path : overlay(tree).files().keySet()) {
                 if (Path.of(path).startsWith(root)) {
@@ -237,8 +258,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return sources;
     }
 
-    private void copy(Path tree, String paths, Path work) throws IOException {
-        for (String path : files(tree, paths)) {
+    /** Copies the sources at or below some paths, with the series applied, to {@code work/src}. */
+    private void copyFromTree(Path tree, String paths, Path work) throws IOException {
+        for (String path : listSources(tree, paths)) {
             Overlay.Entry entry = read(tree, path);
             Path file = work.resolve("src").resolve(path);
             if (entry.kind() != Overlay.Kind.DELETED) {
@@ -248,7 +270,12 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         }
     }
 
-    /** Adds the shared libraries that an object needs, from beside the program or else from the fetched libc. */
+    /**
+     * Adds the shared libraries that an ELF object needs to the archive, and then those that they need. A library is
+     * taken from the program's directory, or else from the fetched libc.
+     *
+     * @param added the names of the libraries that the archive already has
+     */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
         Subprocess.Result headers =
                 setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
@@ -256,7 +283,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         if (!headers.succeeded() || headers.err().contains("Error:")) {
             throw new BadInput(object + ": is damaged, or no arm64 binary; " + headers.errorLine());
         }
-        Matcher needed = NEEDED.matcher(headers.out());
+        Matcher needed = NEEDED_LIBRARY.matcher(headers.out());
         while (needed.find()) {
             String name = String.valueOf(needed.group(1));
             if (added.add(name)) {

@@ -20,12 +20,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A program that the user has named, or a selftest of the series.
+ * A program to run in the guest: an arm64 binary, one or more C files, or a kernel selftest. The user names one with a
+ * command such as {@code DEBUG=1 main.c util.c --fast}, which {@link #parse} reads. {@link ProgramBuilder} compiles it.
  *
- * @param environment its variables, each as {@code NAME=VALUE}
+ * @param environment its environment variables, each as {@code NAME=VALUE}
  * @param file the C file or binary; for a selftest, its C file relative to the tree
  * @param moreSources the further C files of the program
- * @param tree where a selftest is; null for a C file or a binary
+ * @param tree the kernel tree that has the selftest; null for a C file or a binary
  */
 public record UserProgram(
         List<String> environment,
@@ -38,6 +39,7 @@ public record UserProgram(
 
     public static final String SELFTESTS = "tools/testing/selftests/";
 
+    /** An {@code #include "..."} with a relative path, which is the group. */
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
@@ -47,8 +49,11 @@ public record UserProgram(
             Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
 
     private static final String ELF = "\177ELF";
+    /** How much of a file is read to recognise its type. */
     private static final int HEADER_BYTES = 4096;
+    /** The offset of {@code e_machine} in an ELF header. */
     private static final int MACHINE_OFFSET = 18;
+    /** {@code EM_AARCH64}. */
     private static final char AARCH64 = 183;
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
@@ -58,8 +63,8 @@ public record UserProgram(
     }
 
     /**
-     * Reads a file name, which further C files and then arguments may follow after spaces. As in a shell, words such as
-     * {@code NAME=VALUE} may come first. Empty if it names no program.
+     * Parses a command: optional {@code NAME=VALUE} words, a file, optionally more C files, and then the arguments, all
+     * separated by spaces. Returns empty if the file is no program, and so may be a litmus test.
      *
      * @param linux the tree of {@code --tree}, or null. Its selftests need not exist before the series is applied.
      * @throws BadInput for a missing C file, a binary for another machine, or too many arguments
@@ -72,7 +77,7 @@ public record UserProgram(
                         environment, program.file, program.moreSources, program.arguments, program.tree));
     }
 
-    /** The assignments at the start of a command. A file's name may look like one, and the last word is never one. */
+    /** Returns the {@code NAME=VALUE} words that start a command. The last word and an existing file never count. */
     private static List<String> leadingVariables(List<String> words) {
         return words.stream()
                 .limit(words.size() - 1)
@@ -80,31 +85,34 @@ public record UserProgram(
                 .toList();
     }
 
+    /**
+     * Parses a command without its variables. The file's first bytes and its path decide what kind of program it is.
+     */
     private static Optional<UserProgram> parse(List<String> words, @Nullable Path linux) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
-        boolean inLinux = linux != null && file.startsWith(SELFTESTS);
-        String path = (inLinux
-                ? linux + "/" + file
-                : file.toAbsolutePath().normalize().toString());
-        String header = inLinux ? "" : header(file);
-        int selftests = path.lastIndexOf("/" + SELFTESTS) + 1;
-        if (header.startsWith(ELF)) {
-            if (header.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
+        boolean isSelftestOfTree = linux != null && file.startsWith(SELFTESTS);
+        String path = isSelftestOfTree ? linux + "/" + file : file.toAbsolutePath().normalize().toString();
+        String firstBytes = isSelftestOfTree ? "" : readStart(file);
+        // Where tools/testing/selftests/ starts in the path, or 0 if the file is not below such a directory.
+        int selftestsStart = path.lastIndexOf("/" + SELFTESTS) + 1;
+        if (firstBytes.startsWith(ELF)) {
+            if (firstBytes.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
                 throw new BadInput(file + ": is a binary for another machine; build it for arm64");
             }
-        } else if (selftests > 0 && !path.endsWith(".litmus")) {
+        } else if (selftestsStart > 0 && !path.endsWith(".litmus")) {
+            // A selftest may be named without its suffix.
             Path source =
-                    Path.of(path.substring(selftests) + (Directories.name(file).contains(".") ? "" : ".c"));
-            return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftests))));
-        } else if (header.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
+                    Path.of(path.substring(selftestsStart) + (Directories.name(file).contains(".") ? "" : ".c"));
+            return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftestsStart))));
+        } else if (firstBytes.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
             throw new BadInput(file + ": is a script, and the guest has no shell; give a C file or an arm64 binary");
         } else if (OTHER_SOURCE.matcher(path).matches()) {
             throw new BadInput(
                     file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
         } else if (!path.endsWith(".c")) {
             return Optional.empty();
-        } else if (header.contains(ONLY_AS_INIT)) {
+        } else if (firstBytes.contains(ONLY_AS_INIT)) {
             throw new BadInput(
                     file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
         } else {
@@ -113,10 +121,11 @@ public record UserProgram(
         return Optional.of(new UserProgram(file, arguments, null));
     }
 
+    /** Parses a command that starts with one or more C files. */
     private static UserProgram ofSources(List<String> words) {
         List<Path> sources = leadingFiles(words);
         for (Path source : sources) {
-            if (header(source).isEmpty()) {
+            if (readStart(source).isEmpty()) {
                 throw new BadInput(source + ": is no readable C file");
             }
         }
@@ -137,7 +146,7 @@ public record UserProgram(
     }
 
     /**
-     * The files that a text for {@link #parse} names. They need not exist or be well-formed.
+     * Returns the files that a command for {@link #parse} names. They need not exist or be well-formed.
      *
      * @throws BadInput for too many arguments
      */
@@ -147,8 +156,8 @@ public record UserProgram(
     }
 
     /**
-     * The headers of a user's C file, as absolute paths: those beside it, and all that they or it include by a relative
-     * path.
+     * Returns the headers that a user's C file may need, as absolute paths: all headers in its directory, and all that
+     * the file or those headers include with quotes, directly or not.
      */
     public static Set<Path> headersOf(Path source) {
         Path file = source.toAbsolutePath().normalize();
@@ -189,7 +198,7 @@ public record UserProgram(
                         .toList();
     }
 
-    /** Splits a command at spaces, unless it is the name of a file as it stands. */
+    /** Splits a command at spaces, unless the whole text is the name of an existing file. */
     private static List<String> commandWords(String text) {
         List<String> words = Files.exists(Path.of(text))
                 ? List.of(text)
@@ -200,8 +209,11 @@ public record UserProgram(
         return words;
     }
 
-    /** Returns the start of a readable regular file, or else an empty string. A pipe must keep its bytes. */
-    private static String header(Path file) {
+    /**
+     * Returns the first bytes of a readable regular file, or else an empty string. A pipe is not read, since that would
+     * consume its contents.
+     */
+    private static String readStart(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
             return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
         } catch (IOException reportedByTheCaller) {
