@@ -15,7 +15,8 @@ import java.nio.file.Path;
 public record GeneratedPages(Class<?> test, String directory) {
     /** If the page is not current, its new text is left in the module's {@code target/reference}. */
     public void assertCurrent(String name, String text) throws IOException {
-        String page = "<!-- Generated from the code by " + test.getSimpleName() + ". Do not edit. -->\n" + text;
+        String page = "<!-- Generated from the code by " + test.getSimpleName() + ". Do not edit. -->\n"
+                + MarkdownLines.splitLongLines(text);
         Path committed = MarkdownPages.ROOT.resolve(directory).resolve(name);
         Path generated = Files.createDirectories(Path.of("target/reference").toAbsolutePath())
                 .resolve(name);
