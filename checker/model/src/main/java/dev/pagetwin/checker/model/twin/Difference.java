@@ -54,9 +54,9 @@ public record Difference(StatePath place, String spec, String impl) {
         return type.lookingAt() ? String.valueOf(type.group(1)) : "";
     }
 
-    /** Whether a read has returned a wrong value other than 0. Both values must consist of decimal digits. */
+    /** Whether a read has returned a wrong value other than 0. A tag is printed as a hexadecimal digit. */
     boolean isWrongNonZeroRead() {
-        return isResult() && spec.matches("[0-9]+") && impl.matches("[1-9][0-9]*");
+        return isResult() && spec.matches("[0-9a-f]+") && impl.matches("[1-9a-f][0-9a-f]*");
     }
 
     /** Whether data or tags are neither those that were stored nor 0. */
