@@ -4,7 +4,7 @@ import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.guest.setup.Llvm;
-import dev.pagetwin.checker.linux.run.LinuxTarget;
+import dev.pagetwin.checker.linux.run.tree.LinuxTarget;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;

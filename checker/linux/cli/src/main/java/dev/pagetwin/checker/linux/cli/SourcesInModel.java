@@ -12,7 +12,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.csource.KernelSource;
 import dev.pagetwin.checker.csource.SourceDesign;
 import dev.pagetwin.checker.csource.wasm.SourceException;
-import dev.pagetwin.checker.linux.run.ModelCheck;
+import dev.pagetwin.checker.linux.run.tree.ModelCheck;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.model.check.RandomCheck;

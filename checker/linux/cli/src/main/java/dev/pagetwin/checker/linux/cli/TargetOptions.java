@@ -11,7 +11,7 @@ import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.run.KernelComparison;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
-import dev.pagetwin.checker.linux.run.LinuxTarget;
+import dev.pagetwin.checker.linux.run.tree.LinuxTarget;
 import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;

@@ -18,15 +18,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Gives each new behaviour change of a search its result and its counterexample. */
-record ChangeResults(KernelRun run, Policy policy) {
+public record ChangeResults(KernelRun run, Policy policy) {
     /**
      * How a behaviour change is reported.
      *
      * @param strict whether it is a failure
      * @param culprit asks for the patch that causes it, which is known only after the verdict
      */
-    record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
-        static final Policy LENIENT = new Policy(false, change -> () -> "");
+    public record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
+        public static final Policy LENIENT = new Policy(false, change -> () -> "");
     }
 
     /** Adds the results to the run's summary, and returns the changes that no earlier search has reported. */

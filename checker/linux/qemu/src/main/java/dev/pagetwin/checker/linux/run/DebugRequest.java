@@ -33,7 +33,7 @@ public record DebugRequest(DebugRequest.@Nullable Gdb gdb) {
     }
 
     /** Rejects what does not suit these inputs, before anything is built. */
-    void check(List<KernelInput> inputs) {
+    public void check(List<KernelInput> inputs) {
         Gdb stop = gdb;
         if (stop != null && inputs.get(0) instanceof KernelInput.Calls calls) {
             stop.check(calls.cex().finding().program().calls().size());

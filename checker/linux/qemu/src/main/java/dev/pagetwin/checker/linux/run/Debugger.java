@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Runs a program again after its verdict, for the kernel log and {@code --gdb}. */
-final class Debugger {
+public final class Debugger {
     /** The files that get debug information by default, besides the changed files. */
     private static final Pattern MM =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
@@ -31,11 +31,11 @@ final class Debugger {
 
     private final KernelRun run;
     private final DebugRequest request;
-    private final @Nullable BuiltSeries built;
+    private final @Nullable BuiltTree built;
     private @Nullable Recorder recorder;
 
     /** {@code built} is null for a kernel image. */
-    Debugger(KernelRun run, DebugRequest request, @Nullable BuiltSeries built) {
+    public Debugger(KernelRun run, DebugRequest request, @Nullable BuiltTree built) {
         this.run = run;
         this.request = request;
         this.built = built;
@@ -121,7 +121,7 @@ final class Debugger {
     }
 
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
-        BuiltSeries tree = built;
+        BuiltTree tree = built;
         if (tree == null) {
             return List.of("echo An image has no symbols. Load yours with: file vmlinux\\n");
         }

@@ -24,7 +24,7 @@ import java.util.Objects;
  * Adds to a failure the state of its pages: the first difference from the base, and the HTML report with the whole
  * table.
  */
-record FailurePages(KernelRun run) {
+public record FailurePages(KernelRun run) {
     /** Explains the result of a bug, unless that is known or withheld. The verdict stays as it is. */
     TestResult explain(TestResult test, Bug bug) {
         Finding finding = bug.finding();
@@ -67,7 +67,7 @@ record FailurePages(KernelRun run) {
     /**
      * Gives a result its HTML report, if the user wants one. The counterexample may have more details than the finding.
      */
-    TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
+    public TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
             return test;
         }
@@ -77,7 +77,7 @@ record FailurePages(KernelRun run) {
     }
 
     /** The pages of a failure that is not withheld, which are read only once. */
-    StateTable table(Finding finding) {
+    public StateTable table(Finding finding) {
         return run.tables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
     }
 

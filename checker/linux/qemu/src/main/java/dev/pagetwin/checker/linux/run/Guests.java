@@ -9,13 +9,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /** Makes runners whose guests stay booted until {@link #close}. */
-final class Guests implements AutoCloseable {
+public final class Guests implements AutoCloseable {
     private final Map<VmConfig, VmPool> poolsByConfig = new HashMap<>();
     private final Map<Runner, VmPool> pools = new HashMap<>();
     private final ExecutorService background = Executors.newSingleThreadExecutor();
 
     /** A new runner, which takes an idle guest or boots one when it is first used. */
-    Runner runner(VmConfig vm) {
+    public Runner runner(VmConfig vm) {
         VmPool pool = poolsByConfig.computeIfAbsent(vm, VmPool::new);
         Runner runner = new Runner(pool);
         pools.put(runner, pool);
@@ -23,7 +23,7 @@ final class Guests implements AutoCloseable {
     }
 
     /** Boots guests for one of these runners on another thread. */
-    void bootAhead(Runner runner, int count) {
+    public void bootAhead(Runner runner, int count) {
         VmPool pool = pools.get(runner);
         if (pool == null) {
             throw new IllegalArgumentException("the runner belongs to other guests");
@@ -34,7 +34,7 @@ final class Guests implements AutoCloseable {
     }
 
     /** Takes the guests back from all runners, so that the next run can use them. */
-    void release() {
+    public void release() {
         pools.keySet().forEach(Runner::close);
         pools.clear();
     }

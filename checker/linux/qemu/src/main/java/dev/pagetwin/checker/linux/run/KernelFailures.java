@@ -22,13 +22,13 @@ import java.util.Locale;
  *
  * @param exposure decides which failures are withheld
  */
-record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
+public record KernelFailures(KernelTarget target, Capabilities kernel, RunContext context, Exposure exposure) {
     boolean withheld(Finding finding) {
         return exposure.withholds(finding);
     }
 
     /** A name that differs between programs and reveals nothing about them. */
-    static String name(Finding finding) {
+    public static String name(Finding finding) {
         return String.format(
                 Locale.ROOT,
                 "%.60s-%08x",
@@ -40,7 +40,7 @@ record KernelFailures(KernelTarget target, Capabilities kernel, RunContext conte
         return (withheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
     }
 
-    KernelCex cex(Finding finding, Path file) {
+    public KernelCex cex(Finding finding, Path file) {
         return new KernelCex(
                 kernel.release(),
                 kernel.pageSize(),

@@ -30,9 +30,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The commands {@code replay} and {@code shrink}. */
-final class KernelReplay {
+public final class KernelReplay {
     /** The message of a PASS of {@link #shrink}. */
-    static final String SHRUNK = "the shrunk counterexample fails from the initial state";
+    public static final String SHRUNK = "the shrunk counterexample fails from the initial state";
 
     private final KernelRun run;
     private final RunContext context;
@@ -41,7 +41,7 @@ final class KernelReplay {
     private final @Nullable Runner base;
     private final Replayer replayer;
 
-    KernelReplay(KernelRun run) {
+    public KernelReplay(KernelRun run) {
         this.run = run;
         this.context = run.context();
         this.summary = run.summary();
@@ -51,7 +51,7 @@ final class KernelReplay {
     }
 
     /** Replays each input. If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
-    void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
+    public void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
         OverallProgress.stage(context, 1);
         List<Finding> ofBase = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
@@ -167,7 +167,7 @@ final class KernelReplay {
      *
      * @throws BadInput if the input has a behaviour change, or a regression while there is no base
      */
-    void shrink(KernelInput.Calls input, Path file) {
+    public void shrink(KernelInput.Calls input, Path file) {
         Failure recorded = input.recordedFailure();
         if (recorded.kind() == Failure.Kind.CHANGE) {
             throw new BadInput(input.name() + ": records a behaviour change, and this needs a failure");

@@ -56,7 +56,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param hits the transitions of the searches that ran changed code
  * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
  */
-record KernelRun(
+public record KernelRun(
         KernelTarget target,
         RunContext context,
         KernelSummary summary,
@@ -75,7 +75,7 @@ record KernelRun(
     /**
      * Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails.
      */
-    static @Nullable KernelRun run(
+    public static @Nullable KernelRun run(
             KernelTarget target,
             Runner runner,
             @Nullable Runner base,
@@ -204,7 +204,7 @@ record KernelRun(
         return base == null ? baseline.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
-    KernelFailures failures() {
+    public KernelFailures failures() {
         return new KernelFailures(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
 
@@ -214,7 +214,7 @@ record KernelRun(
     }
 
     /** Reports a bug that a strategy has found, and writes its counterexample. */
-    void report(Bug bug, String strategy) {
+    public void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
             boolean withheld = failures().of(bug).withheld(bug.finding());
@@ -227,14 +227,14 @@ record KernelRun(
     }
 
     /** Counts all that the base has run towards the coverage, after a command that has given it the user's programs. */
-    void countBaseCoverage() {
+    public void countBaseCoverage() {
         if (base != null) {
             ranOnBase.or(base.coverage());
         }
     }
 
     /** The threads of a search take over the VMs that are booted already. */
-    void releaseVms() {
+    public void releaseVms() {
         runner.close();
         if (base != null) {
             base.close();

@@ -46,7 +46,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report.
  */
-final class KernelSearch {
+public final class KernelSearch {
     /** The parts of the remaining progress bar that the search before the index, the index and the main search take. */
     private static final double EARLY_PROGRESS = 0.05, INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
 
@@ -62,8 +62,8 @@ final class KernelSearch {
      * @param firstTransitions made before those of the index, each given as the state after its call
      * @param sourceFunctions the changed functions whose counterexamples run first in a search without an index
      */
-    record Tree(
-            BuiltSeries kernels,
+    public record Tree(
+            BuiltTree kernels,
             @Nullable Indexing indexing,
             UnaryOperator<Capabilities> features,
             ChangeResults.Policy policy,
@@ -77,7 +77,7 @@ final class KernelSearch {
      * @param budget the work of building the index
      * @param stepsBefore the steps in which a new failure makes the index unnecessary
      */
-    record Indexing(SearchBudget budget, long stepsBefore) {}
+    public record Indexing(SearchBudget budget, long stepsBefore) {}
 
     /** A search whose engine is open. */
     private record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
@@ -95,7 +95,7 @@ final class KernelSearch {
     private final long seed;
     private final Set<String> changedFunctions = new HashSet<>();
 
-    KernelSearch(KernelRun run) {
+    public KernelSearch(KernelRun run) {
         this.run = run;
         this.target = run.target();
         this.context = run.context();
@@ -140,7 +140,7 @@ final class KernelSearch {
      * @param tree null for a kernel image
      * @return the transitions that ran changed code, for the {@link Tree#firstTransitions} of a further search
      */
-    List<State> check(@Nullable Tree tree) {
+    public List<State> check(@Nullable Tree tree) {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(target.search().strategies());
@@ -262,7 +262,7 @@ final class KernelSearch {
     }
 
     /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
-    void explore(ExploreRequest request, ChangeResults.Policy policy) {
+    public void explore(ExploreRequest request, ChangeResults.Policy policy) {
         List<StartState> starts = request.starts(valid, new Dice(seed));
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));

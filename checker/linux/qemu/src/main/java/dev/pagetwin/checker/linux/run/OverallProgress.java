@@ -7,7 +7,7 @@ import dev.pagetwin.checker.common.result.RunContext;
  * One measure of progress for all stages of a run on a kernel, which never goes backwards. Which stages will run is not
  * known in advance, so each gets a share of what is left.
  */
-final class OverallProgress implements Progress {
+public final class OverallProgress implements Progress {
     private static final long SCALE = 10_000;
 
     private final Progress shown;
@@ -26,7 +26,7 @@ final class OverallProgress implements Progress {
     }
 
     /** The same context, with its progress measured this way. */
-    static RunContext in(RunContext context) {
+    public static RunContext in(RunContext context) {
         return context.progress() instanceof OverallProgress
                 ? context
                 : context.withProgress(new OverallProgress(context.progress()));
@@ -36,7 +36,7 @@ final class OverallProgress implements Progress {
      * The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used
      * up.
      */
-    static Progress further(RunContext context, String name) {
+    public static Progress further(RunContext context, String name) {
         return new OverallProgress(new Named(shownIn(context), name));
     }
 
@@ -53,7 +53,7 @@ final class OverallProgress implements Progress {
     }
 
     /** The progress of work whose length is not known. It shows no percentage. */
-    static Progress unmeasured(RunContext context, String name) {
+    public static Progress unmeasured(RunContext context, String name) {
         Progress shown = shownIn(context);
         return (activity, done, total) -> shown.at(name + ", " + activity, 0, 0);
     }
@@ -73,7 +73,7 @@ final class OverallProgress implements Progress {
     }
 
     /** Begins a stage that takes about this share of the remaining time. */
-    static void stage(RunContext context, double share) {
+    public static void stage(RunContext context, double share) {
         if (context.progress() instanceof OverallProgress overall) {
             overall.stage(share);
         }

@@ -50,7 +50,7 @@ public record SearchSettings(
     }
 
     /** How many jobs run at a time. */
-    int threads(RunContext context) {
+    public int threads(RunContext context) {
         Cluster remote = cluster;
         Integer given = context.threads();
         if (given != null) {
@@ -60,7 +60,7 @@ public record SearchSettings(
     }
 
     /** These settings without {@code --resume}. */
-    SearchSettings unsaved() {
+    public SearchSettings unsaved() {
         return new SearchSettings(cache, mirror, seeded, strategies, null, cluster, rerun);
     }
 }

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Compiles the selftests that a series adds or changes. */
-final class Selftests {
+public final class Selftests {
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("/(x86|powerpc|riscv|s390|sparc|loongarch)\\w*/");
 
     /** A library, a tool or a generated file that our build lacks. */
@@ -48,7 +48,7 @@ final class Selftests {
      * @param build compiles a program in one version of the tree
      * @throws BadInput if the series is why one does not compile
      */
-    static List<CompiledProgram> of(
+    public static List<CompiledProgram> of(
             Path tree,
             Series series,
             List<UserProgram> named,

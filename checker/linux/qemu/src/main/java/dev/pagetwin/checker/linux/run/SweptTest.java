@@ -111,7 +111,7 @@ record SweptTest(
 
     private void addComparison() {
         UserTests.Built tree = built;
-        boolean strict = tree != null && tree.kernels().target().request().noFunctionalChange();
+        boolean strict = tree != null && tree.kernels().noFunctionalChange();
         String change = table.change();
         List<TestResult> changes = new ArrayList<>();
         if (!change.isEmpty()) {

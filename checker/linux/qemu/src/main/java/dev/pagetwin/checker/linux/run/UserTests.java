@@ -32,7 +32,7 @@ public record UserTests(
     public static final UserTests NONE = new UserTests(List.of(), /* exhaustive= */ false, List.of(), List.of());
 
     /** The message of a PASS of {@code run}. */
-    static final String PASSED = "no new failure";
+    public static final String PASSED = "no new failure";
 
     /** The part of the progress that the tests take if a search follows. */
     private static final double SHARE_BEFORE_SEARCH = 0.2;
@@ -43,7 +43,7 @@ public record UserTests(
      * @param coverage null without a series
      * @param ranOnBase receives the instructions that programs run on the base
      */
-    record Built(BuiltSeries kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
+    public record Built(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
     /**
      * Reads files, directories of litmus tests, or standard input for {@code -}.
@@ -84,7 +84,7 @@ public record UserTests(
     }
 
     /** Compiles the programs for a series, and adds its selftests. */
-    UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
+    public UserTests compile(ProgramBuilder builder, List<Series.FileChange> changes, List<CompiledProgram> selftests) {
         List<CompiledProgram> ready = new ArrayList<>();
         for (UserProgram program : programs) {
             ready.add(
@@ -98,7 +98,7 @@ public record UserTests(
         return Files.isDirectory(path) ? CexFiles.below(path, Litmus.EXTENSION) : List.of(path);
     }
 
-    boolean isEmpty() {
+    public boolean isEmpty() {
         return litmus.isEmpty() && compiled.isEmpty();
     }
 
@@ -106,7 +106,7 @@ public record UserTests(
      * Runs the litmus tests, and then the programs. {@code built} is null for a kernel image. The tests take
      * {@code share} of the remaining progress.
      */
-    void run(KernelRun run, @Nullable Built built, double share) {
+    public void run(KernelRun run, @Nullable Built built, double share) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
             new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
@@ -123,7 +123,7 @@ public record UserTests(
     }
 
     /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */
-    void before(KernelRun run, @Nullable Built built, Runnable search) {
+    public void before(KernelRun run, @Nullable Built built, Runnable search) {
         run(run, built, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");

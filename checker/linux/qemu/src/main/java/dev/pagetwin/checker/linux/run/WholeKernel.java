@@ -10,7 +10,7 @@ import java.util.List;
  * A target that is booted under QEMU. Each command throws {@code BadInput} for a file, series or setting that cannot be
  * used, and {@code Unsupported} if no kernel can be built on this machine. A failure of QEMU is an INCONCLUSIVE result.
  */
-public sealed interface WholeKernel extends Target permits KernelTarget, LinuxTarget {
+public interface WholeKernel extends Target {
     /** Replays counterexamples, and shows the kernel log between their calls. */
     RunResult replay(List<Path> files, DebugRequest debug, RunContext context);
 

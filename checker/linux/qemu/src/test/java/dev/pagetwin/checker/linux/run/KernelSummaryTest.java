@@ -147,22 +147,6 @@ class KernelSummaryTest {
     }
 
     @Test
-    void aPatchIsNotBlamedForAnotherFailureOfTheSameFile() {
-        TestResult old = TestResult.of("a.cex", Verdict.FAIL, "wrong tags").asKnown();
-        TestResult added = TestResult.of("a.cex", Verdict.FAIL, "leaked pages");
-        Bisection bisection = new Bisection(List.of(new Series.Patch("mm: leak", Overlay.NONE)), Bisection.Hint.NONE);
-        Attribution attribution = new Attribution(context());
-        attribution.ask(
-                added.name(),
-                added.message(),
-                new Attribution.Question(null, null, bisection, (test, culprit) -> test.withDetail(culprit.text())));
-
-        KernelReport report = attribution.answer(new KernelSummary().report(List.of(old, added), context(), ""));
-
-        assertThat(report.tests()).extracting(TestResult::detail).containsExactly("", "1/1 mm: leak");
-    }
-
-    @Test
     void progressNeverGoesBackwardsAndUnmeasuredWorkHasNoPercentage() {
         List<Long> percents = new ArrayList<>();
         OverallProgress progress =

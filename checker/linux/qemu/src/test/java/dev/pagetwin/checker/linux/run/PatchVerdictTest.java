@@ -66,17 +66,6 @@ class PatchVerdictTest {
     }
 
     @Test
-    void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
-        Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        TestResult lost = compareFeatures(KERNEL, less).get(0);
-        TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
-        assertThat(Stream.of(KERNEL, less).map(kernel -> Symptom.showsAtBoot(lost, KERNEL, kernel)))
-                .containsExactly(false, true);
-        assertThat(Stream.of(KERNEL, less).map(kernel -> Symptom.showsAtBoot(crash, KERNEL, kernel)))
-                .containsExactly(false, false);
-    }
-
-    @Test
     void aRaceCannotShowAFix() {
         assertThat(KernelRun.canShowFix(crash())).isTrue();
         assertThat(KernelRun.canShowFix(

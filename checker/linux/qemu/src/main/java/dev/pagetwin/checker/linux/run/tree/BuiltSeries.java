@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.BuiltTree;
+import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -43,7 +45,8 @@ record BuiltSeries(
         @Nullable Build base,
         Build patched,
         Stacks stacks,
-        Map<Changes, PatchCoverage> coverages) {
+        Map<Changes, PatchCoverage> coverages)
+        implements BuiltTree {
     private static final int NODE_MEGABYTES = 96;
 
     /** The default config's image is far smaller. */
@@ -147,7 +150,13 @@ record BuiltSeries(
         return Directories.text(patched.config()).contains("CONFIG_PROVE_LOCKING=y");
     }
 
-    List<String> changedFiles() {
+    @Override
+    public boolean noFunctionalChange() {
+        return target.request().noFunctionalChange();
+    }
+
+    @Override
+    public List<String> changedFiles() {
         return series.changes().stream().map(Series.FileChange::path).toList();
     }
 
@@ -187,8 +196,8 @@ record BuiltSeries(
         return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
     }
 
-    /** The base, or without one the only kernel. Its directory holds the index. */
-    Build first() {
+    @Override
+    public Build first() {
         return Objects.requireNonNullElse(base, patched);
     }
 

@@ -1,5 +1,12 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.DebugRequest;
+import dev.pagetwin.checker.linux.run.ExploreRequest;
+import dev.pagetwin.checker.linux.run.KernelInputs;
+import dev.pagetwin.checker.linux.run.OpenKernel;
+import dev.pagetwin.checker.linux.run.SearchSettings;
+import dev.pagetwin.checker.linux.run.UserTests;
+import dev.pagetwin.checker.linux.run.WholeKernel;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;

@@ -1,4 +1,4 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.search.state.State;

@@ -1,5 +1,11 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.ChangeResults;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.KernelRun;
+import dev.pagetwin.checker.linux.run.KernelSearch;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;

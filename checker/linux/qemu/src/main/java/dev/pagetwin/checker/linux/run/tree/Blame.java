@@ -1,5 +1,7 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.FailurePages;
+import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;

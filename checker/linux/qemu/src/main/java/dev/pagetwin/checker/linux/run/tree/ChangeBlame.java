@@ -1,5 +1,6 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.linux.run.KernelFailures;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;

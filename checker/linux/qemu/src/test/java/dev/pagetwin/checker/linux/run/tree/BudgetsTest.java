@@ -1,9 +1,9 @@
-package dev.pagetwin.checker.linux.run;
+package dev.pagetwin.checker.linux.run.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Budget;
-import dev.pagetwin.checker.linux.run.Budgets.Purpose;
+import dev.pagetwin.checker.linux.run.tree.Budgets.Purpose;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
@@ -32,16 +32,5 @@ class BudgetsTest {
     void byDefaultFurtherSearchesTakeNothingFromTheFirst() {
         assertThat(new Budgets(Budget.DEFAULT, EnumSet.allOf(Purpose.class)).first())
                 .isEqualTo(Budget.DEFAULT);
-    }
-
-    @Test
-    void aBugOfTheBaseDoesNotUseUpTheDefaultSearch() {
-        TriageAllowance allowance = new TriageAllowance(Budget.DEFAULT);
-        assertThat(allowance.charge(100, /* runHasFailed= */ true)).isEqualTo(100);
-        assertThat(allowance.charge(SearchBudget.FOR_PATCH.extended() - 40, /* runHasFailed= */ false))
-                .isZero();
-        assertThat(allowance.charge(100, /* runHasFailed= */ false)).isEqualTo(60);
-        assertThat(new TriageAllowance(new Budget(null, 500L)).charge(100, /* runHasFailed= */ false))
-                .isEqualTo(100);
     }
 }

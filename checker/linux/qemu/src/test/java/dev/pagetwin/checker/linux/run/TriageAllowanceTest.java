@@ -1,0 +1,19 @@
+package dev.pagetwin.checker.linux.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.search.SearchBudget;
+import org.junit.jupiter.api.Test;
+
+class TriageAllowanceTest {
+    @Test
+    void aBugOfTheBaseDoesNotUseUpTheDefaultSearch() {
+        TriageAllowance allowance = new TriageAllowance(Budget.DEFAULT);
+        assertThat(allowance.charge(100, /* runHasFailed= */ true)).isEqualTo(100);
+        assertThat(allowance.charge(SearchBudget.FOR_PATCH.extended() - 40, /* runHasFailed= */ false))
+                .isZero();
+        assertThat(allowance.charge(100, /* runHasFailed= */ false)).isEqualTo(60);
+        assertThat(new TriageAllowance(new Budget(null, 500L)).charge(100, /* runHasFailed= */ false))
+                .isEqualTo(100);
+    }
+}
