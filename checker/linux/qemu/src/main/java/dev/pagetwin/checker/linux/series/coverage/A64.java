@@ -1,8 +1,12 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-/** Decodes the few A64 instructions that show control flow and take addresses. */
+/**
+ * Decodes the few arm64 instructions that branch or compute an address. A {@code word} is one 32-bit instruction. The
+ * masks and bit positions are those of the Arm Architecture Reference Manual.
+ */
 final class A64 {
     static final int INSTRUCTION_BYTES = 4;
+    /** ADRP counts in pages of 4 KiB. */
     private static final int ADRP_SHIFT = 12;
 
     private A64() {}
@@ -47,6 +51,7 @@ final class A64 {
         return field(word, 10, 12);
     }
 
+    /** Joins the two parts of the immediate of ADR and ADRP: immhi in bits 5 to 23, and immlo in bits 29 and 30. */
     private static int adrImmediate(int word) {
         return signedField(word, 5, 19) << 2 | field(word, 29, 2);
     }

@@ -4,9 +4,10 @@ import java.util.Collections;
 import java.util.Set;
 
 /**
- * The head of a branch or loop.
+ * A condition in the source, such as the head of an {@code if} or a loop, that kept changed lines from running.
  *
- * @param names what it tests, directly or through local variables
+ * @param text its source, on one line
+ * @param names the variables, fields and functions that it tests, directly or through local variables
  */
 public record Condition(String path, int line, String text, Set<String> names) {
     boolean tests(Knob knob) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A {@link CoverageReport} as {@code --json} prints it. */
+/** A {@link CoverageReport} as {@code --json} prints it. The components of these records are the keys of the output. */
 record CoverageJson(
         int lines,
         int linesRan,
@@ -74,6 +74,7 @@ record CoverageJson(
             Map<String, String> statuses = new LinkedHashMap<>();
             for (ChangedLine line : hunk.lines()) {
                 statuses.put(
+                        // A deleted line has its number in the base, with a minus.
                         (line.deleted() ? "-" : "") + line.number(),
                         line.status().text());
             }

@@ -25,7 +25,7 @@ record ElfSymbol(long address, boolean isCode, String name) {
         return symbols;
     }
 
-    /** False for an absolute symbol, whose value is only a number. */
+    /** Whether the upper 16 bits are all ones. An absolute symbol, whose value is only a number, fails this test. */
     boolean hasKernelAddress() {
         return address >> 48 == -1;
     }

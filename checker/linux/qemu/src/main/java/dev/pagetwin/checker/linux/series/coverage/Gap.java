@@ -4,11 +4,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Changed lines of one function that are built, and did not run for the same reason.
+ * A group of changed lines in one function that are built but never ran, all for the same reason. {@link GapFinder}
+ * makes the groups.
  *
  * @param wholeFunction whether the function was never entered
  * @param condition the last condition that ran on the way to the lines, if one was found
- * @param knobs the new knobs that this run did not set, and on which the lines depend
+ * @param knobs the run-time settings that the series adds, that this run did not set, and on which the lines depend
  */
 public record Gap(
         List<ChangedLine> lines,

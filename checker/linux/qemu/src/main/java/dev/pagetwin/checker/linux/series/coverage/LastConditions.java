@@ -59,6 +59,7 @@ final class LastConditions {
     /** The last condition that ran on the way to a line that did not. */
     Optional<Condition> before(SourceFunction function, int line) {
         List<Unit> units = function.units();
+        // The first unit that ends on or after the line, apart from closing braces.
         int index = IntStream.range(0, units.size())
                 .filter(i -> units.get(i).last() >= line && !units.get(i).is(Kind.CLOSE))
                 .findFirst()
@@ -76,6 +77,7 @@ final class LastConditions {
      */
     Optional<Condition> shortCircuit(SourceFunction function, int line, Set<String> names) {
         List<Unit> units = function.units();
+        // The first unit is the signature, and the last is the closing brace.
         for (int i = 1; i + 1 < units.size(); i++) {
             Unit unit = units.get(i);
             boolean reached = unit.overlaps(line, line) && mayHaveRun(function, unit);
@@ -91,8 +93,8 @@ final class LastConditions {
      * assumed to have run if its function was entered.
      */
     private boolean mayHaveRun(SourceFunction function, Unit unit) {
-        Set<Integer> own = table.instructions(function.path(), unit.first(), unit.last());
-        return own.isEmpty() ? entered(function) : own.stream().anyMatch(executed::get);
+        Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
+        return instructions.isEmpty() ? entered(function) : instructions.stream().anyMatch(executed::get);
     }
 
     /**
@@ -153,7 +155,6 @@ final class LastConditions {
                 boolean encloses = unit.depth() < depth;
                 if (word.equals("else")) {
                     // An "else" tests nothing. Stay at the depth of its body, so that its "if" counts as enclosing.
-
                     if (encloses) {
                         inEarlierBranch = true;
                         depth = unit.depth() + 1;
@@ -161,6 +162,7 @@ final class LastConditions {
                     continue;
                 }
                 boolean canBypass = encloses || (!inEarlierBranch && jumpsAway(units, i, depth));
+                // The body of a "do" loop always runs.
                 if (canBypass && !word.equals("do") && ran(function.path(), unit.first(), unit.last())) {
                     return Optional.of(toCondition(function, unit));
                 }
@@ -192,11 +194,11 @@ final class LastConditions {
      * so from a branch at that depth. From a deeper branch, only {@code return} and {@code goto} are sure to.
      */
     private static boolean jumpsAway(List<Unit> units, int control, int depth) {
-        int own = units.get(control).depth();
+        int branchDepth = units.get(control).depth();
         return units.subList(control + 1, units.size()).stream()
-                .takeWhile(unit -> unit.depth() > own)
-                .filter(unit -> unit.depth() == own + 1 && unit.jumps())
-                .anyMatch(jump -> own == depth || jump.words().get(0).matches("return|goto"));
+                .takeWhile(unit -> unit.depth() > branchDepth)
+                .filter(unit -> unit.depth() == branchDepth + 1 && unit.jumps())
+                .anyMatch(jump -> branchDepth == depth || jump.words().get(0).matches("return|goto"));
     }
 
     /** The last condition that ran on the way to a call of a function that was never entered. */
@@ -253,9 +255,8 @@ final class LastConditions {
         Set<String> names = new HashSet<>(control.names());
         for (Unit unit : function.body()) {
             int equalsSign = unit.words().indexOf("=");
-            if (equalsSign > 0
-                    && unit.last() < control.first()
-                    && control.names().contains(unit.words().get(equalsSign - 1))) {
+            boolean isEarlierAssignment = equalsSign > 0 && unit.last() < control.first();
+            if (isEarlierAssignment && control.names().contains(unit.words().get(equalsSign - 1))) {
                 names.addAll(unit.names());
             }
         }

@@ -231,9 +231,8 @@ public final class PatchCoverage {
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : lines(executed).hunks()) {
             // First correct the lines that only seem to have run, and then exempt those that cannot run.
-            HunkCoverage guarded = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
-            measured.add(guarded.map(
-                    line -> whyUnreachable(line, reachability).map(line::notRun).orElse(line)));
+            HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
+            measured.add(corrected.map(line -> exemptIfUnreachable(line, reachability)));
         }
         return new CoverageReport(measured, gapFinder.gaps(measured), knobs);
     }
@@ -248,6 +247,11 @@ public final class PatchCoverage {
         return Knob.isAmong(file.name(), settings) || Knob.isAmong(file.name(), writableKnobs);
     }
 
+    private ChangedLine exemptIfUnreachable(ChangedLine line, Reachability reachability) {
+        Optional<Reason> reason = whyUnreachable(line, reachability);
+        return reason.isPresent() ? line.notRun(reason.get()) : line;
+    }
+
     /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
         if (line.status() != Status.NEVER_RAN && line.reason().kind() != Reason.Kind.OPTIMISED) {
@@ -255,6 +259,7 @@ public final class PatchCoverage {
         }
         SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
         if (function == null) {
+            // The line is in a macro or a table, so the code that uses it decides.
             return reachability.whyUnreachable(probeOf(line).instructions());
         }
         Optional<Reason> reason = reachability.whyUnreachable(function);

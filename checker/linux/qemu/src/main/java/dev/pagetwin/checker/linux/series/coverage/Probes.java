@@ -22,7 +22,8 @@ import java.util.function.Predicate;
  *   <li>for a statement or a label, a neighbouring statement of the same block.
  * </ul>
  *
- * <p>If nothing can stand in, the probe is empty and says why.
+ * <p>If nothing can stand in, the probe is empty and says why. A probe is {@link Probe#built} if it has instructions.
+ * An {@code index} is a position in the file's list of units, and a unit's depth is the number of blocks around it.
  */
 final class Probes {
     /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
@@ -151,7 +152,8 @@ final class Probes {
         if (own.is(Kind.LABEL) && !own.words().get(0).matches("case|default")) {
             return around(file, line);
         }
-        boolean foldable = own.jumps() || own.is(Kind.STATEMENT) && !own.words().contains("(");
+        boolean isStatementWithoutCall = own.is(Kind.STATEMENT) && !own.words().contains("(");
+        boolean foldable = own.jumps() || isStatementWithoutCall;
         return foldable ? conditionBefore(file, index, line) : Probe.OPTIMISED;
     }
 
@@ -198,7 +200,7 @@ final class Probes {
                 return probeOfUnit(file, i);
             }
             if (unit.depth() > 0) {
-                return neighbour(file, emptiedBranch(file.units(), i), line, /* deletion= */ true);
+                return neighbour(file, headOfEmptiedBranch(file.units(), i), line, /* deletion= */ true);
             }
             if (unit.is(Kind.SIGNATURE)) {
                 break;
@@ -212,9 +214,10 @@ final class Probes {
      *
      * @return the index of that condition if the unit at {@code index} is in an empty branch; otherwise {@code index}
      */
-    private static int emptiedBranch(List<Unit> units, int index) {
+    private static int headOfEmptiedBranch(List<Unit> units, int index) {
         int depth = units.get(index).depth();
         Predicate<Unit> empty = unit -> unit.doesNothing() || unit.is(Kind.OPEN, Kind.CLOSE);
+        // Walk back over the empty units of this block, to what should be the branch's condition.
         int head = index;
         while (head > 0 && units.get(head).depth() == depth && empty.test(units.get(head))) {
             head--;
@@ -245,7 +248,8 @@ final class Probes {
         List<Unit> units = file.units();
         int depth = units.get(index).depth();
         for (Unit unit : units.subList(index, units.size())) {
-            if (endsStraightLine(unit, depth) || unit.is(Kind.CLOSE) && unit.depth() == depth) {
+            boolean closesBlock = unit.is(Kind.CLOSE) && unit.depth() == depth;
+            if (endsStraightLine(unit, depth) || closesBlock) {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
@@ -265,7 +269,7 @@ final class Probes {
             if (unit.is(Kind.SIGNATURE) && conditionals(file).builtWith(line, unit.first())) {
                 return entryProbe(file, file.function(i));
             }
-            if (endsStraightLine(unit, depth) || !deletion && unit.jumps()) {
+            if (endsStraightLine(unit, depth) || (!deletion && unit.jumps())) {
                 break;
             }
             Probe probe = standInCode(file, unit, line);
@@ -278,7 +282,8 @@ final class Probes {
 
     /** Whether a unit is a jump target, or lies outside the block at this depth. */
     private static boolean endsStraightLine(Unit unit, int depth) {
-        return unit.is(Kind.LABEL, Kind.SIGNATURE) || unit.depth() > 0 && unit.depth() < depth;
+        boolean isInOuterBlock = unit.depth() > 0 && unit.depth() < depth;
+        return unit.is(Kind.LABEL, Kind.SIGNATURE) || isInOuterBlock;
     }
 
     /**
@@ -286,11 +291,11 @@ final class Probes {
      * {@link Probe#NO_CODE} for other units, and if an {@code #if} could leave out the line and keep the unit.
      */
     private Probe standInCode(SourceFile file, Unit unit, int line) {
-        return unit.is(Kind.STATEMENT, Kind.CONTROL)
-                        && !unit.doesNothing()
-                        && conditionals(file).builtWith(line, unit.first())
-                ? ownCode(file.path(), unit.first(), unit.last())
-                : Probe.NO_CODE;
+        boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
+        if (isCode && conditionals(file).builtWith(line, unit.first())) {
+            return ownCode(file.path(), unit.first(), unit.last());
+        }
+        return Probe.NO_CODE;
     }
 
     /**
@@ -324,6 +329,7 @@ final class Probes {
         List<String> words = definition.words();
         boolean globalVariable = !words.contains("static") && words.contains("=") && words.contains(";");
         boolean visibleElsewhere = home.path().endsWith(".h") || globalVariable;
+        // The deeper the chain of definitions, the fewer files are searched, which bounds the total work.
         List<SourceFile> users = visibleElsewhere ? tree.mentioning(name, MAX_FILES / nesting) : List.of(home);
         List<Probe> found = new ArrayList<>();
         for (SourceFile user : users) {

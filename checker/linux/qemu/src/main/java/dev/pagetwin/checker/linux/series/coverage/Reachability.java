@@ -148,14 +148,16 @@ final class Reachability {
                 return false;
             }
             // The address is taken, so the source must show who gets the pointer.
-            return paths.stream()
+            SourceFunction definition = paths.stream()
                     .filter(tree.inputs()::contains)
                     .flatMap(path -> tree.file(path).functions().stream())
                     .filter(function -> function.name().equals(node.name))
                     .findFirst()
-                    .map(function ->
-                            reachesByName(node.name, tree.file(function.path()), function.local(), /* referenced= */ true))
-                    .orElse(true);
+                    .orElse(null);
+            if (definition == null) {
+                return true;
+            }
+            return reachesByName(node.name, tree.file(definition.path()), definition.local(), /* referenced= */ true);
         }
 
         /**
@@ -211,10 +213,13 @@ final class Reachability {
          * Whether the guest may reach a unit that uses a name: through its function, or else through what it defines.
          */
         private boolean reaches(SourceFile file, Unit user) {
+            Optional<SourceFunction> function = file.functionAt(user.first());
+            if (function.isPresent()) {
+                return reaches(function.get());
+            }
             boolean local = file.path().endsWith(".c") && user.words().contains("static");
-            return file.functionAt(user.first())
-                    .map(this::reaches)
-                    .orElseGet(() -> user.name().isEmpty() || reachesByName(user.name(), file, local, /* referenced= */ true));
+            // A unit that defines no name, such as an initcall, cannot be followed.
+            return user.name().isEmpty() || reachesByName(user.name(), file, local, /* referenced= */ true);
         }
     }
 

@@ -24,7 +24,7 @@ final class References {
 
     /** A function, from its first instruction to that of the next symbol, as {@link Trace#instruction} counts. */
     static final class Node {
-        /** The name, without the suffix of a copy that the compiler has made. */
+        /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
         final String name;
 
         final int first;
@@ -112,9 +112,8 @@ final class References {
     private void decode(Node function, long start, ByteBuffer image) {
         Set<Long> pages = new HashSet<>();
         Set<Integer> offsets = new HashSet<>();
-        for (long pc = start;
-                pc < start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
-                pc += A64.INSTRUCTION_BYTES) {
+        long end = start + (long) A64.INSTRUCTION_BYTES * (function.end - function.first);
+        for (long pc = start; pc < end; pc += A64.INSTRUCTION_BYTES) {
             int word = image.getInt((int) (pc - imageStart));
             if (A64.isDirectBranch(word)) {
                 Node callee =

@@ -37,6 +37,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     List<Warning> newWarnings(Build base, Build patched) throws IOException {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
+        // The C files that seem to have a new warning, and that the base has too.
         Set<String> sources = new TreeSet<>();
         Warning.added(before, after)
                 .forEach(warning -> sources.add(warning.object().replaceFirst("o$", "c")));
@@ -66,36 +67,53 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
 
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
-        List<Series.Patch> patches = jobs.series().patches();
-        List<Set<String>> sources = new ArrayList<>();
-        List<Path> results = new ArrayList<>();
-        Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
-        // Each patch's key includes the key before it, since the Makefiles of earlier patches have run on the same
-        // objects.
-        String key = Digest.of(base.directory().toString(), patched.directory().toString());
-        for (int i = 0; i < patches.size() - 1; i++) {
-            sources.add(sourcesToTest(i, includers));
-            boolean covered = isCoveredByLastBuild(i, sources.get(i), includers);
-            key = Digest.of(
-                    key, patches.get(i).after().toString(), sources.get(i).toString(), String.valueOf(covered));
-            results.add(cache.result(key));
-            if (covered) {
-                StateFiles.write(
-                        results.get(i), new MiddlePatch(i + 1, MiddlePatch.Status.COMPILES, 0, List.of()).text());
-            }
-        }
-        builds.inScratch(() -> results.stream().allMatch(Files::exists), locked -> {
-            for (int i = 0; i < results.size(); i++) {
-                if (!Files.exists(results.get(i))) {
-                    StateFiles.write(results.get(i), testPatch(i, sources.get(i)).text());
+        List<PlannedTest> plan = planTests(base, patched);
+        builds.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
+            for (PlannedTest test : plan) {
+                if (!test.isDone()) {
+                    StateFiles.write(test.resultFile(), testPatch(test.index(), test.sources()).text());
                 }
             }
         });
-        List<MiddlePatch> tested = new ArrayList<>();
-        for (Path result : results) {
-            tested.add(MiddlePatch.parse(tested.size() + 1, StateFiles.read(result)));
+        List<MiddlePatch> results = new ArrayList<>();
+        for (PlannedTest test : plan) {
+            results.add(MiddlePatch.parse(test.index() + 1, StateFiles.read(test.resultFile())));
         }
-        return tested;
+        return results;
+    }
+
+    /**
+     * The check of one patch.
+     *
+     * @param sources the files to check after the patch
+     * @param resultFile where the cache keeps the result
+     */
+    private record PlannedTest(int index, Set<String> sources, Path resultFile) {
+        boolean isDone() {
+            return Files.exists(resultFile);
+        }
+    }
+
+    /** Plans a check for each patch but the last. If the patched kernel's build covers one, it passes at once. */
+    private List<PlannedTest> planTests(Build base, Build patched) throws IOException {
+        List<Series.Patch> patches = jobs.series().patches();
+        Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
+        List<PlannedTest> plan = new ArrayList<>();
+        // Each patch's key includes the key before it, since the Makefiles of earlier patches have run on the same
+        // objects.
+        String key = Digest.of(base.directory().toString(), patched.directory().toString());
+        for (int index = 0; index < patches.size() - 1; index++) {
+            Set<String> sources = sourcesToTest(index, includers);
+            boolean covered = isCoveredByLastBuild(index, sources, includers);
+            key = Digest.of(key, patches.get(index).after().toString(), sources.toString(), String.valueOf(covered));
+            Path resultFile = cache.result(key);
+            if (covered) {
+                MiddlePatch passed = new MiddlePatch(index + 1, MiddlePatch.Status.COMPILES, /* files= */ 0, List.of());
+                StateFiles.write(resultFile, passed.text());
+            }
+            plan.add(new PlannedTest(index, sources, resultFile));
+        }
+        return plan;
     }
 
     /**
@@ -123,7 +141,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         Set<String> sources = new TreeSet<>();
         for (String path : paths) {
             if (path.endsWith(".h")) {
-                sources.add(includers.getOrDefault(path.replaceFirst(".*include/", ""), CENTRAL_FILE));
+                String includedName = path.replaceFirst(".*include/", "");
+                sources.add(includers.getOrDefault(includedName, CENTRAL_FILE));
             } else if (Jobs.isSource(path)) {
                 sources.add(path.endsWith(".c") ? includers.getOrDefault(path, path) : path);
             }
@@ -190,7 +209,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
                     builds.configure(builds.job(patches.get(index).after()), sources);
             boolean sameRules =
                     version.sameRules() && version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
-            int files = version.make().parse(sameRules, "compiling patch " + number + " of " + patches.size());
+            int files = version.make().checkSyntax(sameRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());
         } catch (CompileError e) {
             return new MiddlePatch(number, MiddlePatch.Status.BROKEN, 0, e.output());

@@ -26,7 +26,7 @@ public final class HostTools {
     private HostTools() {}
 
     /**
-     * Returns a sandbox in which the tools have passed a trial.
+     * Returns a sandbox that can also run the host's tools, after trying each of them in it.
      *
      * @throws BadInput if a tool does not work
      */

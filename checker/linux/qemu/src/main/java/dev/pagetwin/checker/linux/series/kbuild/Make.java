@@ -38,7 +38,7 @@ import java.util.stream.Stream;
  *       stay the same, a few sub-makes can be replayed instead of a <em>whole make</em>, which reads all Makefiles.
  * </ul>
  *
- * <p>Every command is bracketed by {@link BuildRecovery}, so that the next build can repair an interrupted one.
+ * <p>This class composes the commands and judges their results. {@link BuildRunner} runs them.
  *
  * @param strict the C files that are compiled exactly as kbuild asks, without the precompiled header
  */
@@ -46,13 +46,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     static final String IMAGE = "arch/arm64/boot/Image";
 
     /**
-     * The workspace's name in the debug information. The Image has a hash of that information, its build ID, and must
-     * not depend on where the cache is.
+     * The path that replaces the workspace's in the debug information. The Image contains a hash of that information,
+     * its build ID, and must not depend on where the cache is.
      */
     static final Path DEBUG_PREFIX = Path.of("/pagetwin");
 
     /** The scripts and the header that are installed into the workspace. */
-    private static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
+    static final List<String> RESOURCES = List.of("cached-headers", "common-headers.h", "sub-make");
     /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
@@ -63,34 +63,26 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             "KBUILD_BUILD_USER=pagetwin",
             "KBUILD_BUILD_HOST=pagetwin",
             "KBUILD_BUILD_VERSION=1");
-    /**
-     * A shell script that runs its arguments as a command. A background job waits for the end of stdin, which is a pipe
-     * from the JVM, and then kills the whole process group. So the build ends even if the JVM is killed.
-     */
-    private static final String SUPERVISOR = "exec 3<&0; (read -r <&3; kill 0) & trap : TERM; \"$@\" </dev/null 3<&-";
-
     /** The status with which sub-make asks for a whole make. */
     private static final int NOT_RECORDED = 97;
-
-    private static final int POLLS_PER_REPORT = 10;
 
     /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
     static String recipe() {
         return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
     }
 
-    private static String resource(String name) {
+    static String resource(String name) {
         return Resource.text(Make.class, name);
     }
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(run(List.of(), makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(runner().run(List.of(), makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
     void prepare() throws IOException {
-        requireNoError(run(List.of(), makeCommand("prepare"), "generating headers"));
+        requireNoError(runner().run(List.of(), makeCommand("prepare"), "generating headers"));
     }
 
     /**
@@ -106,21 +98,24 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return "PAGETWIN_ONLY=" + String.join(" ", sources);
     }
 
-    /** Runs make over all Makefiles. Naming single objects would compile them even if the config leaves them out. */
+    /**
+     * Runs make over all Makefiles, which records the sub-makes anew. The target is always the Image, because make
+     * would compile an object that is named as a target even if the config leaves it out.
+     */
     private MakeOutput wholeMake(List<String> environment, String phase) throws IOException {
         workspace.cache().discard(workspace.recordedSteps());
-        return requireNoError(run(environment, makeCommand("-k", "Image"), phase));
+        return requireNoError(runner().run(environment, makeCommand("-k", "Image"), phase));
     }
 
     /**
      * Checks the syntax of those {@link #strict} files that the config selects, and returns their number.
      *
-     * @param phase the text for the progress report
      * @param sameRules whether the Makefiles and the config are those of the last make
+     * @param phase the text for the progress report
      */
-    int parse(boolean sameRules, String phase) throws IOException {
+    int checkSyntax(boolean sameRules, String phase) throws IOException {
         List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
-        MakeOutput replayed = sameRules ? run(environment, replayCommand("--visit", strict), phase) : null;
+        MakeOutput replayed = sameRules ? runner().run(environment, replayCommand("--visit", strict), phase) : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So a whole make must confirm it.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
         return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
@@ -131,7 +126,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * the {@code edited} files may have changed since the last Image.
      */
     int relink(Set<String> edited) throws IOException {
-        MakeOutput output = run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
+        MakeOutput output = runner().run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
         return output.status() == NOT_RECORDED
                 ? image(edited)
                 : requireNoError(output).started().size();
@@ -148,6 +143,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         // The first pass ends with status 0 only if it skipped nothing, and so has linked the kernel.
         MakeOutput output = compileOnly(first);
         List<String> skipped = output.endedWith(MakeOutput.SKIPPED);
+        // make reports a skipped file as started too.
         int compiled = output.started().size() - skipped.size();
         if (output.status() != 0) {
             output = makeImage(skipped);
@@ -172,13 +168,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
-        return requireNoError(run(List.of(), makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
+        return requireNoError(runner().run(List.of(), makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
     }
 
     private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
-                throw new CompileError("; make left no " + product, saveLog(output), List.of(), Set.of());
+                throw new CompileError("; make left no " + product, runner().saveLog(output), List.of(), Set.of());
             }
         }
     }
@@ -193,7 +189,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
                 new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
         program.addAll(
                 List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
-        MakeOutput output = run(List.of(), program, phase);
+        MakeOutput output = runner().run(List.of(), program, phase);
         Files.delete(list);
         return output;
     }
@@ -207,9 +203,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         Consumer<List<String>> estimate = progress.compiling(
                 workspace.source(),
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList());
-        MakeOutput output = run(List.of(), program, soFar -> estimate.accept(soFar.started()));
+        MakeOutput output = runner().run(List.of(), program, soFar -> estimate.accept(soFar.started()));
         if (output.status() != 0) {
-            throw new Unsupported("--gdb: cannot add debug information; see " + saveLog(output));
+            throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
     }
 
@@ -242,7 +238,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         Subprocess.Result result = new Subprocess(sandbox.wrap(command))
                 .in(workspace.objects())
                 .run(workspace.directory(), Duration.ofMinutes(10));
-        finish(new MakeOutput(result.err(), result.code()), recovery);
+        runner().finish(new MakeOutput(result.err(), result.code()), recovery);
         return result.out();
     }
 
@@ -251,107 +247,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return resource("layout") + resource("layout.c");
     }
 
-    /** Reads the workspace's log as it is now, and pairs it with an exit status. */
-    private MakeOutput readLog(int status) throws IOException {
-        return new MakeOutput(StateFiles.read(workspace.log()).replace(workspace.source() + "/", ""), status);
-    }
-
-    private MakeOutput run(List<String> environment, List<String> program, String phase) throws IOException {
-        return run(environment, program, soFar -> progress.phase(phase));
-    }
-
-    /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
-    private MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher)
-            throws IOException {
-        installWrappers();
-        BuildRecovery recovery = new BuildRecovery(workspace);
-        recovery.beginWriting();
-        Files.createDirectories(workspace.recordedSteps());
-        // gcc would accept a stale precompiled header. So each is kept only for one make, during which the sources and
-        // the config cannot change.
-        Directories.delete(workspace.precompiled());
-        Files.createDirectories(workspace.precompiled());
-        MakeOutput output = readLog(runLogged(sandboxedCommand(environment, program), watcher));
-        finish(output, recovery);
-        Directories.delete(workspace.precompiled());
-        return output;
-    }
-
-    /**
-     * Accepts the files that a program has written, if it ended by itself and was not cut short.
-     *
-     * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
-     */
-    private void finish(MakeOutput output, BuildRecovery recovery) throws IOException {
-        progress.checkStop();
-        if (output.failedOnHost()) {
-            throw output.failure(saveLog(output));
-        }
-        workspace.writerLock().release();
-        workspace.sanitize();
-        recovery.endWriting();
-    }
-
-    /** Runs a command with its output in the workspace's log, and returns its exit status. */
-    private int runLogged(List<String> command, Consumer<MakeOutput> watcher) throws IOException {
-        OutputStream log = Files.newOutputStream(workspace.log());
-        Process process = new ProcessBuilder(command)
-                .directory(workspace.source().toFile())
-                .redirectErrorStream(true)
-                .start();
-        // The output goes through a pipe: with a descriptor of the log, the build could change its mode.
-        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), Make::startThread);
-        awaitExit(process, watcher);
-        try {
-            logged.join();
-        } catch (CompletionException e) {
-            throw new IOException(e.getCause());
-        }
-        return process.exitValue();
-    }
-
-    /** Waits for a process, and ends it with all its children if the user stops the build. */
-    private void awaitExit(Process process, Consumer<MakeOutput> watcher) throws IOException {
-        try {
-            for (int poll = 0; process.isAlive(); poll++) {
-                if (poll % POLLS_PER_REPORT == 0) {
-                    watcher.accept(readLog(0));
-                }
-                progress.checkStop();
-                BuildProgress.pause();
-            }
-        } finally {
-            process.getOutputStream().close();
-            // Closing stdin has made the supervisor end the process group. A sandbox is killed as well.
-            if (tools.sandbox().confines()) {
-                tools.sandbox().kill(process);
-            }
-            process.onExit().join();
-        }
-    }
-
-    private static void startThread(Runnable work) {
-        new Thread(work, "kbuild's output").start();
-    }
-
-    private static long copyOutput(Process from, OutputStream to) {
-        try (to;
-                InputStream output = from.getInputStream()) {
-            return output.transferTo(to);
-        } catch (IOException e) {
-            throw new CompletionException(e);
-        }
-    }
-
-    /** Writes the {@link #RESOURCES} into the workspace, unless they are there already. */
-    private void installWrappers() throws IOException {
-        for (String name : RESOURCES) {
-            Path file = workspace.directory().resolve(name);
-            if (!StateFiles.read(file).equals(resource(name))) {
-                StateFiles.write(file, resource(name));
-            }
-            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
-        }
+    private BuildRunner runner() {
+        return new BuildRunner(workspace, tools, strict, progress);
     }
 
     private Path compilerWrapper() {
@@ -374,47 +271,23 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return make;
     }
 
-    /** The command that repeats the recorded sub-makes of these files. */
+    /**
+     * Returns the command that replays recorded sub-makes.
+     *
+     * @param mode {@code --visit} for the directories that hold the files; {@code --relink} for those that read them,
+     *     and then the Image
+     */
     private List<String> replayCommand(String mode, Set<String> files) {
         Stream<String> program =
                 Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
         return Stream.concat(program, files.stream()).toList();
     }
 
-    /** Wraps a program in the writer lock, the supervisor, its environment and the sandbox, from the inside out. */
-    private List<String> sandboxedCommand(List<String> environment, List<String> program) throws IOException {
-        List<String> command = new ArrayList<>(environment);
-        command.add("PAGETWIN_PCH=" + workspace.precompiled());
-        command.add("PAGETWIN_STEPS=" + workspace.recordedSteps());
-        command.add("PAGETWIN_CHANGED=" + String.join(" ", strict));
-        command.addAll(List.of("setsid", "-w", "bash", "-c", SUPERVISOR, "kbuild"));
-        // flock must come after the supervisor, which would otherwise close the lock's file descriptor.
-        command.addAll(workspace.writerLock().commandPrefix());
-        command.addAll(program);
-        return tools.sandbox()
-                .reading(
-                        workspace.source(),
-                        workspace.fragment(),
-                        workspace.writerLock().file())
-                .reading(RESOURCES.stream().map(workspace.directory()::resolve).toArray(Path[]::new))
-                .writing(workspace.objects(), workspace.precompiled())
-                .wrap(command);
-    }
-
     private MakeOutput requireNoError(MakeOutput output) throws IOException {
         if (output.hasError()) {
-            throw output.failure(saveLog(output));
+            throw output.failure(runner().saveLog(output));
         }
         return output;
     }
 
-    /** Saves a log under a name that no other output gets. */
-    private Path saveLog(MakeOutput output) throws IOException {
-        Path log = workspace
-                .cache()
-                .use(BuildCache.Kind.LOGS, Digest.of(output.text()))
-                .resolve("make.log");
-        StateFiles.write(log, output.text());
-        return log;
-    }
 }

@@ -93,6 +93,7 @@ final class SeriesBuilds {
                     cache.root() + ": kbuild does not accept a space or special character in a path; use --cache");
         }
         progress.phase("reading the tree");
+        // The linker is asked for its version in an empty directory.
         Path empty = Files.createDirectories(cache.root().resolve("empty"));
         toolsDigest = Digest.of(
                 Make.recipe(),
@@ -102,7 +103,7 @@ final class SeriesBuilds {
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // The user's options are part of the key: two requests can give the same config, but different notes or errors.
         jobs = new Jobs(tree, disk, release, series, config, toolsDigest + Make.layoutRecipe() + config.user());
-        base = jobs.of(series.base(), "");
+        base = jobs.of(series.base(), /* lineage= */ "");
         lineage = jobs.lineage(base);
     }
 
@@ -180,6 +181,7 @@ final class SeriesBuilds {
     /** Does some work on a new copy of the base's objects, unless its result is cached. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
         runLockedUnlessCached(cached, locked -> {
+            // Check the host's tools first, so that a missing one is not reported as a problem of a patch.
             hostTools();
             workspace.useScratch(baseObjects());
             work.fill(locked);
@@ -199,7 +201,8 @@ final class SeriesBuilds {
             return;
         }
         Path kernel = kernelDirectory(job(series.patched()));
-        runLockedUnlessCached(() -> isIntact(kernel), locked -> {
+        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
+            // If the base cannot even generate its headers, its own build will report that.
             if (isSmallRebase() || !compilesInBase(Set.of())) {
                 return;
             }
@@ -253,16 +256,11 @@ final class SeriesBuilds {
         Job job = job(version);
         Path kernel = kernelDirectory(job);
         AtomicInteger compiled = new AtomicInteger();
-        runLockedUnlessCached(() -> isIntact(kernel), locked -> {
+        runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
             updateBaseAndUseObjects(version);
             compiled.set(compile(job));
         });
-        return new Build(
-                kernel,
-                Files.readString(kernel.resolve("source-root")),
-                Set.copyOf(Files.readAllLines(kernel.resolve("inputs"))),
-                Files.readAllLines(kernel.resolve("notes")),
-                compiled.get());
+        return CachedKernel.read(kernel, compiled.get());
     }
 
     /**
@@ -359,6 +357,7 @@ final class SeriesBuilds {
         progress.phase("copying sources");
         Set<String> edited = new SourceCopy(workspace, progress).sync(job.sources(), strict);
         if (job == base) {
+            // Another base may have far more or fewer files, so the cache must measure the workspace again.
             cache.resized(workspace.directory());
             editedInBase.addAll(edited);
         }
@@ -380,8 +379,8 @@ final class SeriesBuilds {
             int compiled = relink ? version.make().relink(edited) : buildImage(job, version.make());
             workspace.active().set(State.BUILT, job.key());
             // An intact kernel in the cache is not replaced, as another run may be booting it.
-            if (!isIntact(kernelDirectory(job))) {
-                cache.publish(kernelDirectory(job), directory -> storeKernel(job, version, directory));
+            if (!CachedKernel.isIntact(kernelDirectory(job))) {
+                cache.publish(kernelDirectory(job), directory -> CachedKernel.store(directory, version.make(), tools, job.name(), version.notes()));
             }
             return compiled;
         } catch (CompileError e) {
@@ -402,6 +401,7 @@ final class SeriesBuilds {
         if (edited.size() > FEW_FILES) {
             return false;
         }
+        // What remains in this set must be files that the kernel does not use at all.
         Set<String> others = new TreeSet<>(edited);
         others.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
         if (others.isEmpty()) {
@@ -417,18 +417,23 @@ final class SeriesBuilds {
      * early errors. It is skipped if {@link HeaderObjects} has found that only a few objects need compiling.
      */
     private int buildImage(Job job, Make make) throws IOException {
+        // The state file has a line "STEM.o: REASON" for each object that uses a changed header.
         List<String> objectsToCompile = workspace
                 .active()
                 .get(State.REASONS)
                 .lines()
                 .map(line -> line.split("\\.o: ")[0])
                 .toList();
-        return objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES ? make.image(likelyBrokenFiles(job)) : make.imageInOnePass(objectsToCompile);
+        if (objectsToCompile.isEmpty() || objectsToCompile.size() > FEW_FILES) {
+            return make.image(likelyBrokenFiles(job));
+        }
+        return make.imageInOnePass(objectsToCompile);
     }
 
     /** Whether a path is a C or assembly file, and its object is among the active ones. */
     private boolean hasObject(String path) {
-        return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(path.replaceFirst(".$", "o")));
+        String object = path.replaceFirst("[cS]$", "o");
+        return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(object));
     }
 
     /** Returns the files that are most likely to have an error, which make compiles first. */
@@ -443,29 +448,7 @@ final class SeriesBuilds {
         return suspects;
     }
 
-    /** Copies the kernel that was just built into a directory, with all that {@link Build} reads. */
-    private void storeKernel(Job job, Configured configured, Path directory) throws IOException {
-        Files.copy(workspace.objects().resolve(Make.IMAGE), directory.resolve("Image"));
-        Files.copy(workspace.objects().resolve("vmlinux"), directory.resolve("vmlinux"));
-        Files.copy(workspace.config(), directory.resolve("config"));
-        BuildRecords records = new BuildRecords(workspace);
-        List<String> targets = records.targets(tools);
-        Files.write(directory.resolve("inputs"), records.inputs(targets));
-        Files.write(directory.resolve("warnings"), records.warnings(targets));
-        Files.write(directory.resolve("notes"), configured.notes());
-        Files.writeString(directory.resolve("layout"), configured.make().layout());
-        Files.writeString(
-                directory.resolve("source-root"),
-                Make.DEBUG_PREFIX.resolve("source").toString());
-        Files.writeString(directory.resolve("description"), job.name());
-        Checksums.record(directory);
-    }
 
-    /**
-     * Returns whether a cached kernel can be used. An older pagetwin may have cached the empty Image of a killed
-     * objcopy.
-     */
-    private static boolean isIntact(Path kernel) {
-        return Checksums.intact(kernel) && kernel.resolve("Image").toFile().length() > 0;
-    }
+
+
 }

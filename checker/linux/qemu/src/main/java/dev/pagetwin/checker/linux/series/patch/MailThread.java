@@ -47,29 +47,34 @@ final class MailThread {
         List<PatchMail> candidates = mails.stream()
                 .filter(mail -> mail.hasDiff() && !isCoverLetterOfOthers(mail, mails))
                 .toList();
-        SortedMap<Integer, PatchMail> series = new TreeMap<>();
+        SortedMap<Integer, PatchMail> patchByPosition = new TreeMap<>();
         for (List<Integer> positions : groupIntoThreads(mails)) {
-            MailThread thread =
-                    new MailThread(positions.stream().map(mails::get).toList());
+            MailThread thread = new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latest(candidates);
+
             // The chosen patches share the positions that they have in the input, but fill them in the order of their
             // slots.
             Iterator<PatchMail> inSlotOrder = latest.iterator();
             for (int position : positions) {
                 PatchMail mail = mails.get(position);
                 if (latest.contains(mail) && inSlotOrder.hasNext()) {
-                    series.put(position, inSlotOrder.next());
-                } else if (mail.hasDiff() || !mail.subject().isReply()) {
-                    notes.add(Notes.Kind.LEFT_OUT, mail.subject().text());
+                    patchByPosition.put(position, inSlotOrder.next());
                 } else {
-                    notes.add(Notes.Kind.LEFT_OUT, "replies without a diff");
+                    noteLeftOut(mail, notes);
                 }
             }
+            // A single mail such as 3/5 was picked on purpose, so its siblings are not missing.
             if (positions.size() > 1) {
                 thread.missing().forEach(number -> notes.add(Notes.Kind.MISSING, number));
             }
         }
-        return List.copyOf(series.values());
+        return List.copyOf(patchByPosition.values());
+    }
+
+    /** Notes a mail that is not applied. All replies without a diff share one entry. */
+    private static void noteLeftOut(PatchMail mail, Notes notes) {
+        boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
+        notes.add(Notes.Kind.LEFT_OUT, isDiscussion ? "replies without a diff" : mail.subject().text());
     }
 
     /** Returns whether a mail is the cover letter of other mails. Its diff is then an interdiff, and no patch. */

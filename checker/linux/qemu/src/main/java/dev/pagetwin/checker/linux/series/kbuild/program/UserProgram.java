@@ -34,7 +34,10 @@ public record UserProgram(
         List<Path> moreSources,
         List<String> arguments,
         @Nullable Path tree) {
-    /** The sentence by which a reproducer that includes the executor is recognised, in its first comment. */
+    /**
+     * A sentence in the first comment of those generated C reproducers that must run as init. Such a file cannot run as
+     * a user's program, and is recognised by this sentence.
+     */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
     public static final String SELFTESTS = "tools/testing/selftests/";
@@ -91,34 +94,40 @@ public record UserProgram(
     private static Optional<UserProgram> parse(List<String> words, @Nullable Path linux) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
+        // A selftest of the tree under test is not read here, since the series may be what adds it.
         boolean isSelftestOfTree = linux != null && file.startsWith(SELFTESTS);
         String path = isSelftestOfTree ? linux + "/" + file : file.toAbsolutePath().normalize().toString();
         String firstBytes = isSelftestOfTree ? "" : readStart(file);
-        // Where tools/testing/selftests/ starts in the path, or 0 if the file is not below such a directory.
-        int selftestsStart = path.lastIndexOf("/" + SELFTESTS) + 1;
         if (firstBytes.startsWith(ELF)) {
-            if (firstBytes.indexOf(AARCH64, MACHINE_OFFSET) != MACHINE_OFFSET) {
+            boolean isArm64 = firstBytes.indexOf(AARCH64, MACHINE_OFFSET) == MACHINE_OFFSET;
+            if (!isArm64) {
                 throw new BadInput(file + ": is a binary for another machine; build it for arm64");
             }
-        } else if (selftestsStart > 0 && !path.endsWith(".litmus")) {
-            // A selftest may be named without its suffix.
-            Path source =
-                    Path.of(path.substring(selftestsStart) + (Directories.name(file).contains(".") ? "" : ".c"));
-            return Optional.of(new UserProgram(source, arguments, Path.of(path.substring(0, selftestsStart))));
-        } else if (firstBytes.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
+            return Optional.of(new UserProgram(file, arguments, /* tree= */ null));
+        }
+        // Where tools/testing/selftests/ starts in the path, or 0 if the file is not below such a directory.
+        int selftestsStart = path.lastIndexOf("/" + SELFTESTS) + 1;
+        if (selftestsStart > 0 && !path.endsWith(".litmus")) {
+            String missingSuffix = Directories.name(file).contains(".") ? "" : ".c";
+            Path source = Path.of(path.substring(selftestsStart) + missingSuffix);
+            Path tree = Path.of(path.substring(0, selftestsStart));
+            return Optional.of(new UserProgram(source, arguments, tree));
+        }
+        if (firstBytes.startsWith("#!/") || SCRIPT.matcher(path).matches()) {
             throw new BadInput(file + ": is a script, and the guest has no shell; give a C file or an arm64 binary");
-        } else if (OTHER_SOURCE.matcher(path).matches()) {
+        }
+        if (OTHER_SOURCE.matcher(path).matches()) {
             throw new BadInput(
                     file + ": is neither a litmus test nor a program in C; build it for arm64, and give the binary");
-        } else if (!path.endsWith(".c")) {
+        }
+        if (!path.endsWith(".c")) {
             return Optional.empty();
-        } else if (firstBytes.contains(ONLY_AS_INIT)) {
+        }
+        if (firstBytes.contains(ONLY_AS_INIT)) {
             throw new BadInput(
                     file + ": is a reproducer that runs only as init; use pagetwin linux replay on its .cex file");
-        } else {
-            return Optional.of(ofSources(words));
         }
-        return Optional.of(new UserProgram(file, arguments, null));
+        return Optional.of(ofSources(words));
     }
 
     /** Parses a command that starts with one or more C files. */
