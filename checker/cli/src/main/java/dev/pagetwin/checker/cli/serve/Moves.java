@@ -20,7 +20,10 @@ public interface Moves {
 
     /** One or more steps that are taken with nothing in between. */
     interface Move {
-        /** What the user would type. The first word is the move's name. */
+        /** The name of the move, such as {@code mmap}. */
+        String name();
+
+        /** What the user would type: the name, and then the arguments. */
         String line();
 
         /**

@@ -91,7 +91,7 @@ final class NextSteps {
 
     private void addMoves(List<Moves.Move> moves, MmId mm, Machine machine) {
         for (Moves.Move move : moves) {
-            String name = move.line().split(" ", 2)[0];
+            String name = move.name();
             moveNames.add(name);
             try {
                 List<String> steps = move.steps(machine).stream()

@@ -7,6 +7,7 @@ import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.swap.SwapIn;
 import dev.pagetwin.spec.op.swap.SwapInFree;
 import dev.pagetwin.spec.state.MmId;
@@ -22,6 +23,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class StepMoves implements Moves {
     private record CompletedStep(Op op) implements Move {
+        @Override
+        public String name() {
+            return Ops.kindOf(op).name();
+        }
+
         @Override
         public String line() {
             return OpText.of(op);

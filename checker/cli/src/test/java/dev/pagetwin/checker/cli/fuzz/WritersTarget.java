@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.report.Sarif;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.html.Svg;
 import java.nio.charset.StandardCharsets;
@@ -66,8 +67,9 @@ public final class WritersTarget implements FuzzTarget {
                 new Svg(9, 9, text).done(),
                 List.of(text, ">" + firstHalf),
                 List.of(List.of(other, text)));
+        VerdictLine lastLine = new VerdictLine(Verdict.FAIL, text);
         WellFormed.page(
-                new RunPage(firstHalf, text, List.of(other), List.of(), List.of(section), document).html(), null);
+                new RunPage(firstHalf, lastLine, List.of(other), List.of(), List.of(section), document).html(), null);
         Wrap.words(firstHalf.length() < 20 ? firstHalf : "", text);
         return true;
     }

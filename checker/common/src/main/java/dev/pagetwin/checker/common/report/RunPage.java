@@ -2,6 +2,8 @@ package dev.pagetwin.checker.common.report;
 
 import dev.pagetwin.checker.common.result.OutcomeRows;
 import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -13,7 +15,7 @@ import java.util.stream.Stream;
  * The HTML report of a run, with links to its counterexamples.
  *
  * @param command the command that ran
- * @param verdict the summary line, starting with a result word and a colon
+ * @param lastLine the run's verdict and its reason
  * @param notes additional lines
  * @param found the counterexamples and their reports
  * @param sections the remaining sections, in order
@@ -21,7 +23,7 @@ import java.util.stream.Stream;
  */
 public record RunPage(
         String command,
-        String verdict,
+        VerdictLine lastLine,
         List<String> notes,
         List<Found> found,
         List<Section> sections,
@@ -85,11 +87,11 @@ public record RunPage(
     /** Renders the HTML. */
     public String html() {
         Map<String, Object> model = new HashMap<>();
-        model.put("title", "pagetwin " + command + ": " + verdictWord());
+        model.put("title", "pagetwin " + command + ": " + lastLine.verdict());
         model.put("command", command);
-        model.put("verdict", verdict);
-        boolean good = verdictWord().equals("PASS");
-        boolean inconclusive = verdictWord().equals("INCONCLUSIVE");
+        model.put("verdict", lastLine.text());
+        boolean good = lastLine.verdict() == Verdict.PASS;
+        boolean inconclusive = lastLine.verdict() == Verdict.INCONCLUSIVE;
         if (good) {
             model.put("sign", "✓");
             model.put("style-of-verdict", "good");
@@ -102,11 +104,6 @@ public record RunPage(
         model.put("sections", parts(sections));
         model.put("data", Templates.data(document));
         return Templates.page(RunPage.class, "run", model, "");
-    }
-
-    /** The first word of the verdict line, such as PASS. */
-    private String verdictWord() {
-        return verdict.replaceFirst(":.*", "");
     }
 
     /** The template variables of one section: its texts, its table headings, and a list of cells for each row. */
@@ -140,7 +137,7 @@ public record RunPage(
     }
 
     /** The page with another last line, such as the one after a baseline is applied. */
-    public String html(String lastLine) {
-        return new RunPage(command, lastLine, notes, found, sections, document).html();
+    public String html(VerdictLine otherLine) {
+        return new RunPage(command, otherLine, notes, found, sections, document).html();
     }
 }

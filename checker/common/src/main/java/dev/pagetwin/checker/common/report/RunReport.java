@@ -7,12 +7,14 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Wrap;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -183,9 +185,9 @@ public record RunReport(String command, RunResult result) {
 
     /** The HTML of {@code index.html}: the run's own page if it has one, or else a table of the tests. */
     private String index() {
-        UnaryOperator<String> customRenderer = result.html();
+        Function<VerdictLine, String> customRenderer = result.html();
         if (customRenderer != null) {
-            return customRenderer.apply(result.lastLine());
+            return customRenderer.apply(result.verdictLine());
         }
         List<List<String>> rows = result.tests().stream()
                 .map(test ->
@@ -193,6 +195,6 @@ public record RunReport(String command, RunResult result) {
                 .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
         sections.add(new RunPage.Section("Tests", "", "", List.of("test", "result", "detail"), rows));
-        return new RunPage(command, result.lastLine(), result.summary(), List.of(), sections, json()).html();
+        return new RunPage(command, result.verdictLine(), result.summary(), List.of(), sections, json()).html();
     }
 }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.common.result;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -20,14 +20,14 @@ public record RunResult(
         List<String> summary,
         String conclusion,
         @Nullable Record json,
-        @Nullable UnaryOperator<String> html,
+        @Nullable Function<VerdictLine, String> html,
         boolean hasCompleteReport) {
     public RunResult(
             List<TestResult> tests,
             List<String> summary,
             String conclusion,
             @Nullable Record json,
-            @Nullable UnaryOperator<String> html) {
+            @Nullable Function<VerdictLine, String> html) {
         this(tests, summary, conclusion, json, html, /* hasCompleteReport= */ false);
     }
 
@@ -57,7 +57,12 @@ public record RunResult(
 
     /** The last line of the output: the verdict and its reason. */
     public String lastLine() {
-        return verdict() + ": " + (conclusion.isEmpty() ? counts() : conclusion);
+        return verdictLine().text();
+    }
+
+    /** The two parts of the {@link #lastLine}. */
+    public VerdictLine verdictLine() {
+        return new VerdictLine(verdict(), conclusion.isEmpty() ? counts() : conclusion);
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.pagetwin.checker.model.report;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.random.PresetRow;
@@ -103,7 +104,12 @@ public record CheckReport(
 
     /** The last line: the verdict and why. */
     public String sentence() {
-        return verdict() + ": " + conclusion();
+        return verdictLine().text();
+    }
+
+    /** The two parts of the {@link #sentence}. */
+    public VerdictLine verdictLine() {
+        return new VerdictLine(verdict(), conclusion());
     }
 
     /** The reason for the verdict. */

@@ -4,6 +4,7 @@ import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.report.Json;
 import dev.pagetwin.checker.common.report.Table;
 import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -75,9 +76,9 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     }
 
     /** The summary line. */
-    public String sentence() {
+    public VerdictLine verdictLine() {
         Hunted evidence = new Hunted("all bugs", all(), conclusion());
-        return RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))) + ": " + conclusion();
+        return new VerdictLine(RunResult.verdictOf(List.of(ModelVerdicts.judge(evidence))), conclusion());
     }
 
     /** The reason for the verdict. */

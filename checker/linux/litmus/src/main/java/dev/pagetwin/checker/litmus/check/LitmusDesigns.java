@@ -7,6 +7,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.verdict.ColumnResult;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -41,6 +42,17 @@ import java.util.function.Predicate;
 public final class LitmusDesigns {
     /** A design, how it is judged, and the heading of its column. */
     public record Judged(String heading, Design design, Compare compare) {}
+
+    /**
+     * What the designs add to a comparison of kernels.
+     *
+     * @param columns the results in the designs' columns
+     * @param run the same results as reports show them, followed by those for code that no test has executed
+     */
+    public record AddedColumns(List<ColumnResult> columns, RunResult run) {
+        /** No design has run. */
+        public static final AddedColumns NONE = new AddedColumns(List.of(), new RunResult(List.of(), List.of()));
+    }
 
     /** How many of a test's different failures are shrunk. The table lists all. */
     private static final int MAX_SHRUNK = 5;
@@ -98,16 +110,18 @@ public final class LitmusDesigns {
      * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion
      * has only the caveats.
      */
-    public RunResult runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
-        List<TestResult> results = new ArrayList<>();
+    public AddedColumns runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
+        List<ColumnResult> columns = new ArrayList<>();
         for (Litmus test : tests) {
-            results.addAll(addColumns(test, tables.computeIfAbsent(test.name(), name -> new JointTable())));
+            columns.addAll(addColumns(test, tables.computeIfAbsent(test.name(), name -> new JointTable())));
         }
+        List<TestResult> results = new ArrayList<>();
+        columns.forEach(column -> results.add(column.forReports()));
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
         addCoverage(results);
         List<String> notes = new ArrayList<>();
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
-        return new RunResult(results, notes, String.join(", ", caveats), null, null);
+        return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), null, null));
     }
 
     /** The test's own result comes first, and carries the table. */
@@ -123,12 +137,12 @@ public final class LitmusDesigns {
     /** A result for the joint table comes first, and then the results of its columns. */
     private List<TestResult> runOnSeveralDesigns(Litmus test) {
         JointTable table = new JointTable();
-        List<TestResult> ofColumns = addColumns(test, table);
+        List<ColumnResult> ofColumns = addColumns(test, table);
         List<TestResult> results = new ArrayList<>();
         if (!table.isEmpty()) {
             results.add(LitmusVerdicts.judge(new JointOutcomes(table, ofColumns)));
         }
-        results.addAll(ofColumns);
+        ofColumns.forEach(column -> results.add(column.forReports()));
         return results;
     }
 
@@ -145,13 +159,13 @@ public final class LitmusDesigns {
      * Runs a test on each design, adds their columns to the table, and returns their results. If the table has kernels
      * already, the reference design runs too, to mark the kernels' outcomes that the model does not allow.
      */
-    private List<TestResult> addColumns(Litmus test, JointTable table) {
+    private List<ColumnResult> addColumns(Litmus test, JointTable table) {
         DesignColumn reference = null;
         if (!table.isEmpty()) {
             reference = DesignColumn.run(test, Designs.reference(), Compare.STATE, context.progress(), context.stop());
             table.markGaps(DesignColumn.PAGE_SIZE, reference::allowed);
         }
-        List<TestResult> results = new ArrayList<>();
+        List<ColumnResult> results = new ArrayList<>();
         for (Judged subject : designs) {
             DesignColumn column =
                     reference != null && subject.design == Designs.reference() ? reference : column(test, subject);
@@ -159,7 +173,7 @@ public final class LitmusDesigns {
                 table.add(subject.heading, column.table());
             }
             for (TestResult result : judge(subject, column, table::hasGap, column.notes())) {
-                results.add(result.withName(result.name() + " on " + subject.heading));
+                results.add(new ColumnResult(subject.heading, result));
             }
         }
         return results;

@@ -197,7 +197,7 @@ final class Plans {
 
     /** Records that the run has met a known difference between the model and Linux. The call goes on. */
     static Plan meets(PlanLimit limit) {
-        return show(Remark.Kind.LIMIT, limit);
+        return (m, choosing) -> List.of(new PlanMove(List.of(Remark.meeting(limit)), null, DONE));
     }
 
     /** Ends the whole call, because the model cannot express what Linux does here. */

@@ -215,8 +215,9 @@ final class CaseRun {
             hasInjected = true;
             effects.addInjectedRun();
         }
-        if (remark.kind() == Remark.Kind.LIMIT) {
-            limits.add(PlanLimit.valueOf(remark.value()));
+        PlanLimit limit = remark.limit();
+        if (limit != null) {
+            limits.add(limit);
         }
     }
 

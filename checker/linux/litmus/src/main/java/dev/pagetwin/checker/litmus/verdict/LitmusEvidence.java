@@ -159,7 +159,12 @@ public sealed interface LitmusEvidence {
     }
 
     /** The table of several designs or kernels, with the results of its columns. */
-    record JointOutcomes(JointTable table, List<TestResult> ofColumns) implements LitmusEvidence {
+    record JointOutcomes(JointTable table, List<ColumnResult> columns) implements LitmusEvidence {
+        /** The results of all columns, without their headings. */
+        List<TestResult> results() {
+            return columns.stream().map(ColumnResult::result).toList();
+        }
+
         @Override
         public String test() {
             return "outcomes of " + table.test().name();
@@ -172,20 +177,16 @@ public sealed interface LitmusEvidence {
                 open().ifPresent(column -> message.add(column.message()));
             }
             message.add(table.summary());
-            headings(TestResult::isNewFailure).ifPresent(columns -> message.add("it fails on " + columns));
-            headings(TestResult::isSkipped).ifPresent(columns -> message.add("it is skipped on " + columns));
+            headings(TestResult::isNewFailure).ifPresent(names -> message.add("it fails on " + names));
+            headings(TestResult::isSkipped).ifPresent(names -> message.add("it is skipped on " + names));
             return message.toString();
         }
 
-        /**
-         * The headings of the columns that have such a verdict; empty if none has. A column's result is named
-         * {@code TEST on HEADING}.
-         */
+        /** The headings of the columns in which the test has such a verdict; empty if there is none. */
         private Optional<String> headings(Predicate<TestResult> verdict) {
-            String prefix = table.test().name() + " on ";
-            return ofColumns.stream()
-                    .filter(column -> column.name().startsWith(prefix) && verdict.test(column))
-                    .map(column -> column.name().substring(prefix.length()))
+            return columns.stream()
+                    .filter(column -> column.isOfTest(table.test().name()) && verdict.test(column.result()))
+                    .map(ColumnResult::heading)
                     .distinct()
                     .reduce((first, second) -> first + ", " + second);
         }
@@ -201,13 +202,13 @@ public sealed interface LitmusEvidence {
 
         /** The result of an inconclusive column, preferably one that is not merely beyond the model. */
         Optional<TestResult> open() {
-            return ofColumns.stream()
+            return results().stream()
                     .filter(TestResult::isInconclusive)
                     .min(Comparator.comparing(TestResult::isBeyondModel));
         }
 
         Optional<TestResult> failure() {
-            return ofColumns.stream().filter(TestResult::isNewFailure).findFirst();
+            return results().stream().filter(TestResult::isNewFailure).findFirst();
         }
     }
 }

@@ -74,7 +74,7 @@ public final class LitmusVerdicts {
             when(
                             JointOutcomes.class,
                             "every column was skipped",
-                            joint -> joint.ofColumns().stream().allMatch(TestResult::isSkipped))
+                            joint -> joint.results().stream().allMatch(TestResult::isSkipped))
                     .then(SKIP, "Nothing was compared."),
             otherwise(JointOutcomes.class).then(PASS, "Columns may differ. Each has a verdict of its own."));
 

@@ -90,7 +90,7 @@ class LitmusVerdictsTest {
     private static JointOutcomes joint(TestResult column) {
         JointTable table = new JointTable();
         table.add("mte", TABLE);
-        return new JointOutcomes(table, List.of(column));
+        return new JointOutcomes(table, List.of(new ColumnResult("mte", column)));
     }
 
     @Test
@@ -103,18 +103,16 @@ class LitmusVerdictsTest {
 
     @Test
     void aJointTableNamesTheColumnsThatFailOrAreSkipped() {
-        List<TestResult> columns = Stream.of(
-                        new Diverged("a.litmus on adi", "b"),
-                        new Inapplicable("a.litmus on mte", "b"),
-                        new Diverged("a.litmus on 7.3", "c"))
-                .map(ModelVerdicts::judge)
-                .toList();
+        List<ColumnResult> columns = List.of(
+                new ColumnResult("adi", ModelVerdicts.judge(new Diverged("a.litmus", "b"))),
+                new ColumnResult("mte", ModelVerdicts.judge(new Inapplicable("a.litmus", "b"))),
+                new ColumnResult("7.3", ModelVerdicts.judge(new Diverged("a.litmus", "c"))));
 
         TestResult joint =
                 LitmusVerdicts.judge(new JointOutcomes(joint(new Agreed("a")).table(), columns));
 
         assertThat(joint.text()).startsWith("FAIL").endsWith("it fails on adi, 7.3; it is skipped on mte");
-        assertThat(joint.signature()).isEqualTo(columns.get(0).signature());
+        assertThat(joint.signature()).isEqualTo(columns.get(0).result().signature());
     }
 
     @Test

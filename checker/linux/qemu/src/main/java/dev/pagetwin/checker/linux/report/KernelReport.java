@@ -9,6 +9,7 @@ import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.common.result.VerdictLine;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.patch.TreeFiles;
@@ -283,10 +284,10 @@ public record KernelReport(
             @Json.OmitNull @Nullable Record exploration,
             @Json.OmitNull @Nullable Record coverage) {}
 
-    private String html(String title) {
+    private String html(VerdictLine lastLine) {
         return new PatchPage(
                         patch,
-                        title,
+                        lastLine.text(),
                         problems(),
                         RunPage.Section.ofOutcomes(tests),
                         Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)

@@ -7,6 +7,8 @@ import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.litmus.JointTable;
 import dev.pagetwin.checker.litmus.Litmus;
+import dev.pagetwin.checker.litmus.check.LitmusDesigns.AddedColumns;
+import dev.pagetwin.checker.litmus.verdict.ColumnResult;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.JointOutcomes;
 import dev.pagetwin.checker.litmus.verdict.LitmusVerdicts;
 import java.util.ArrayList;
@@ -26,7 +28,7 @@ public final class KernelComparison implements OpenKernel {
          * Runs tests, and adds their outcomes to the tables, which are keyed by the tests' names. The conclusion has
          * the caveats.
          */
-        RunResult addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
+        AddedColumns addTo(Map<String, JointTable> tables, List<Litmus> tests, RunContext context);
     }
 
     private final Map<String, KernelTarget> kernels;
@@ -48,18 +50,19 @@ public final class KernelComparison implements OpenKernel {
                 ofKernels.put(name, runOn(name, target, tests, tables, context));
             }
         });
-        RunResult ofDesigns = designs == null || context.stop().requested()
-                ? new RunResult(List.of(), List.of(), "", null, null)
+        AddedColumns added = designs == null || context.stop().requested()
+                ? AddedColumns.NONE
                 : designs.addTo(tables, tests.litmus(), context);
-        List<TestResult> ofColumns = new ArrayList<>(ofDesigns.tests());
+        RunResult ofDesigns = added.run();
+        List<ColumnResult> ofColumns = new ArrayList<>(added.columns());
         ofKernels.forEach((name, kernel) ->
-                kernel.tests().forEach(test -> ofColumns.add(test.withName(test.name() + " on " + name))));
+                kernel.tests().forEach(test -> ofColumns.add(new ColumnResult(name, test))));
 
         KernelSummary summary = new KernelSummary();
         tables.forEach((test, table) -> {
             if (!table.isEmpty()) {
-                List<TestResult> ofTest = ofColumns.stream()
-                        .filter(column -> column.name().startsWith(test + " on "))
+                List<ColumnResult> ofTest = ofColumns.stream()
+                        .filter(column -> column.isOfTest(test))
                         .toList();
                 summary.show(LitmusVerdicts.judge(new JointOutcomes(table, ofTest)));
             }

@@ -42,7 +42,7 @@ public final class RunPages {
         sections.add(lengthsSection(report));
         sections.add(stepsToDetectSection(report));
         addThroughputSection(sections, throughput, "steps per second");
-        return new RunPage("hunt", report.sentence(), List.of("seed " + report.seed()), found, sections, report.json());
+        return new RunPage("hunt", report.verdictLine(), List.of("seed " + report.seed()), found, sections, report.json());
     }
 
     private static Section lengthsSection(HuntReport report) {
@@ -103,7 +103,7 @@ public final class RunPages {
         notes.add("design " + report.design() + ", seed " + report.seed() + ", " + report.limit());
         report.inventory().forEach((part, covered) -> notes.add(part + ": " + covered));
         notes.addAll(report.notes());
-        return new RunPage("check", report.sentence(), notes, found, sections, CheckJson.of(report));
+        return new RunPage("check", report.verdictLine(), notes, found, sections, CheckJson.of(report));
     }
 
     private static Section propertiesSection(Map<String, Long> preconditions) {
@@ -216,7 +216,7 @@ public final class RunPages {
         addThroughputSection(sections, throughput, "new states per second");
         List<String> notes = new ArrayList<>(List.of(report.subject()));
         notes.addAll(report.allNotes());
-        return new RunPage("explore", report.sentence(), notes, found, sections, report.json());
+        return new RunPage("explore", report.verdictLine(), notes, found, sections, report.json());
     }
 
     private static Section statesSection(ExploreReport report) {

@@ -108,6 +108,11 @@ record WholeCall(Call call) implements Moves.Move {
     }
 
     @Override
+    public String name() {
+        return call.type().text();
+    }
+
+    @Override
     public String line() {
         return call.toString();
     }

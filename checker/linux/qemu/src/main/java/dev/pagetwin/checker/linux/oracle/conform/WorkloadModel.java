@@ -116,8 +116,9 @@ final class WorkloadModel {
         State state = point.state();
         for (PlanMove move : point.rest().next(state.machine(), choices)) {
             for (Remark remark : move.remarks()) {
-                if (remark.kind() == Remark.Kind.LIMIT) {
-                    ends.limits().add(PlanLimit.valueOf(remark.value()));
+                PlanLimit limit = remark.limit();
+                if (limit != null) {
+                    ends.limits().add(limit);
                 }
             }
             Op op = move.op();
