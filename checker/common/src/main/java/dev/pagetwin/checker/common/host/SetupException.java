@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.common.host;
 
 /** A tool or file on the host is missing or wrong; the message is one line for the user. */
-public final class SetupException extends RuntimeException {
+public class SetupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     /** Takes a one-line message. */

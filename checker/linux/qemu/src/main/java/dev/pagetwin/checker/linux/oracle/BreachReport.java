@@ -60,14 +60,12 @@ public final class BreachReport {
         MmuTrace.Origin store = origins.apply(breach.store());
         MmuEvent other = breach.other();
         int last = other == null ? store.call() : origins.apply(other).call();
-        return new Failure(
-                Failure.Kind.BREACH,
-                breach.rule().title() + " in " + symbols.function(store.stack()[0]),
+        return Failure.ofBreach(
+                breach.rule().title(),
+                symbols.function(store.stack()[0]),
                 last == 0 || store.call() == 0 ? last : Math.max(last, store.call()),
                 report.message(),
-                report.detail(),
-                null,
-                0);
+                report.detail());
     }
 
     /** Reads the events of a report as a counterexample file stores it. Returns none for another kind of failure. */

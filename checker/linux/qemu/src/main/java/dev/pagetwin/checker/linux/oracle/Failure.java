@@ -18,6 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param mismatch the wrong value, if a process observed one
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
  * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
+ * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
+ * @param counterFile the path of the leak counter's file whose read has crashed, or null. It needs no quoting in C
  */
 public record Failure(
         Kind kind,
@@ -27,13 +29,19 @@ public record Failure(
         String detail,
         Violation.@Nullable Mismatch mismatch,
         long amount,
-        List<String> raceStacks) {
+        List<String> raceStacks,
+        String rule,
+        @Nullable String counterFile) {
     /** The heading of the {@link #raceStacks} in reports and counterexample files. */
     public static final String RACE_SECTION = "Where the threads switch:";
 
+    /** The words in a message before the {@link #counterFile}. */
     private static final String WHILE_READING = ", while reading ";
 
-    /** A failure without the stacks of its races. */
+    /** The words in a subject between the {@link #rule} and the function that broke it. */
+    private static final String IN_FUNCTION = " in ";
+
+    /** A failure without the stacks of its races, a broken rule or a counter file. */
     public Failure(
             Kind kind,
             String subject,
@@ -42,7 +50,7 @@ public record Failure(
             String detail,
             Violation.@Nullable Mismatch mismatch,
             long amount) {
-        this(kind, subject, call, message, detail, mismatch, amount, List.of());
+        this(kind, subject, call, message, detail, mismatch, amount, List.of(), "", null);
     }
 
     /**
@@ -127,6 +135,17 @@ public record Failure(
         return new Failure(kind, "", call, message, "", null, 0);
     }
 
+    /** A state that breaks the invariant with this name. */
+    static Failure ofInvariant(String name, int call, String message) {
+        return new Failure(Kind.INVARIANT, name, call, message, "", null, 0, List.of(), name, null);
+    }
+
+    /** A store in a kernel function that breaks a rule for page tables and TLBs. */
+    static Failure ofBreach(String rule, String function, int call, String message, String detail) {
+        String subject = rule + IN_FUNCTION + function;
+        return new Failure(Kind.BREACH, subject, call, message, detail, null, 0, List.of(), rule, null);
+    }
+
     static Failure breaking(Promise promise, Violation violation, int call) {
         String message = violation.getMessage() + ". The promise: " + promise.text();
         return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, "", violation.mismatch(), 0);
@@ -138,7 +157,8 @@ public record Failure(
     }
 
     /**
-     * The inverse of {@link #source()} and {@link #title()}: a failure with that kind and subject, and nothing else.
+     * Reads the title in a counterexample file. This is the inverse of {@link #source()} and {@link #title()}: the
+     * failure has its kind, subject and rule, and nothing else.
      *
      * @throws IllegalArgumentException with what was found and what was expected
      */
@@ -150,7 +170,10 @@ public record Failure(
                 return of(kind, 0, "");
             }
             if (title.startsWith(kind.prefix()) && kind.hasSubject()) {
-                return new Failure(kind, title.substring(kind.prefix().length()), 0, "", "", null, 0);
+                String subject = title.substring(kind.prefix().length());
+                boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
+                String rule = namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
+                return new Failure(kind, subject, 0, "", "", null, 0, List.of(), rule, null);
             }
         }
         throw new IllegalArgumentException("found " + title + ", expected "
@@ -198,7 +221,7 @@ public record Failure(
 
     /** This failure of a repetition, as one of the first run. */
     Failure afterTheCalls() {
-        return new Failure(kind, subject, 0, message, detail, null, amount);
+        return new Failure(kind, subject, 0, message, detail, null, amount, List.of(), rule, counterFile);
     }
 
     /**
@@ -206,19 +229,24 @@ public record Failure(
      * it.
      */
     Failure whileReading(String path) {
-        return new Failure(kind, subject, call, message + WHILE_READING + path, detail, mismatch, amount);
+        String text = message + WHILE_READING + path;
+        return new Failure(kind, subject, call, text, detail, mismatch, amount, List.of(), rule, plainPathOrNull(path));
     }
 
-    /** The path of the leak counter's file whose read has crashed, or null. It needs no quoting in C. */
-    public @Nullable String counterFile() {
+    /** Reads the {@link #counterFile} from the message in a counterexample file; null if it names none. */
+    public static @Nullable String readCounterFile(String message) {
         int start = message.lastIndexOf(WHILE_READING);
-        String path = start < 0 ? "" : message.substring(start + WHILE_READING.length());
+        return start < 0 ? null : plainPathOrNull(message.substring(start + WHILE_READING.length()));
+    }
+
+    /** Returns a path only if it is absolute and needs no quoting in C. */
+    private static @Nullable String plainPathOrNull(String path) {
         return path.matches("/[\\w/.-]+") ? path : null;
     }
 
     /** This failure at another call, counted from 1. */
     public Failure at(int other) {
-        return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks);
+        return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
 
     Failure followedBy(Failure crash) {
@@ -227,12 +255,12 @@ public record Failure(
 
     /** This failure with another report of the kernel. */
     public Failure withDetail(String text) {
-        return new Failure(kind, subject, call, message, text, mismatch, amount, raceStacks);
+        return new Failure(kind, subject, call, message, text, mismatch, amount, raceStacks, rule, counterFile);
     }
 
     /** This failure with other {@link #raceStacks}. */
     public Failure withRaceStacks(List<String> lines) {
-        return new Failure(kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines));
+        return new Failure(kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines), rule, counterFile);
     }
 
     /** The kernel's report, and then the stacks of the races. */
@@ -246,8 +274,7 @@ public record Failure(
 
     /** The harm and the source of the hardware rule that was broken; empty for any other failure. */
     public List<String> rationale() {
-        boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
-        return namesRule ? HardwareRules.explain(subject.split(" in ", 2)[0]) : List.of();
+        return HardwareRules.explain(rule);
     }
 
     /** The {@link #rationale} and the {@link #fullDetail}, for a report. A counterexample file has only the latter. */

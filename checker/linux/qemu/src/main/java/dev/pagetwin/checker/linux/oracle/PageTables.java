@@ -109,7 +109,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
                 ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), reached);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
-                    return new Failure(Failure.Kind.INVARIANT, broken.title(), call, message, "", null, 0);
+                    return Failure.ofInvariant(broken.title(), call, message);
                 }
             }
         }
@@ -122,7 +122,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
                 reached.accept(HugetlbRule.TITLE);
                 if (!HugetlbRule.holds(descriptors, page << order(), 1 << order())) {
                     String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
-                    return new Failure(Failure.Kind.INVARIANT, HugetlbRule.TITLE, call, message, "", null, 0);
+                    return Failure.ofInvariant(HugetlbRule.TITLE, call, message);
                 }
             }
         }

@@ -181,7 +181,7 @@ public record StateChecks(
     }
 
     private static Failure failure(int call, String name, String found, String sentence) {
-        return new Failure(Failure.Kind.INVARIANT, name, call, found + ". " + sentence, "", null, 0);
+        return Failure.ofInvariant(name, call, found + ". " + sentence);
     }
 
     /**

@@ -85,14 +85,24 @@ final class Apt {
         updated = true;
     }
 
-    /** Whether a suite could not be read because its package list is past its Valid-Until date. */
-    static boolean isExpiry(SetupException failure) {
-        return String.valueOf(failure.getMessage()).contains(EXPIRED);
+    /** A suite cannot be read, because its package list is past its Valid-Until date. */
+    static final class ExpiredList extends SetupException {
+        private static final long serialVersionUID = 1L;
+
+        ExpiredList(String message) {
+            super(message);
+        }
     }
 
+    /** The exception for a failed run of apt, given its error line. */
     private SetupException notFetched(String reason) {
-        return new SetupException(
-                suite.word() + " at " + mirror.sites(shared()).main() + ": cannot be fetched, " + reason);
+        return failure(suite.word() + " at " + mirror.sites(shared()).main() + ": cannot be fetched, ", reason);
+    }
+
+    /** Chooses the exception by apt's own error line, which follows {@code opening} in the message. */
+    static SetupException failure(String opening, String errorLine) {
+        String message = opening + errorLine;
+        return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);
     }
 
     private void configure() {

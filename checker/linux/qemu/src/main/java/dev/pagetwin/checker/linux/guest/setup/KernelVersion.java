@@ -79,10 +79,7 @@ record KernelVersion(String version, String pages) {
             List<Apt.PackageVersion> listed;
             try {
                 listed = packages.apply(suite);
-            } catch (SetupException e) {
-                if (!Apt.isExpiry(e)) {
-                    throw e;
-                }
+            } catch (Apt.ExpiredList e) {
                 expired.put(suite, e);
                 continue;
             }

@@ -251,7 +251,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             int heading = quoted.indexOf(Failure.RACE_SECTION);
             String detail = String.join("\n", heading < 0 ? quoted : quoted.subList(0, heading));
             List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(quoted.subList(heading + 1, quoted.size()));
-            return new Failure(titled.kind(), titled.subject(), call, message, detail, mismatch, amount, raceStacks);
+            return new Failure(
+                    titled.kind(),
+                    titled.subject(),
+                    call,
+                    message,
+                    detail,
+                    mismatch,
+                    amount,
+                    raceStacks,
+                    titled.rule(),
+                    Failure.readCounterFile(message));
         }
 
         private static Violation.Mismatch mismatch(String text) {

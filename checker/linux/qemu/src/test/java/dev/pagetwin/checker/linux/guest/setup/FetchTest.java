@@ -169,7 +169,7 @@ class FetchTest {
                 .offer(
                         suite -> {
                             if (suite == Suite.SID) {
-                                throw new SetupException(errorOfSid);
+                                throw Apt.failure("", errorOfSid);
                             }
                             return List.of(new Apt.PackageVersion("linux-image", "7.2.1-1"));
                         },
