@@ -20,7 +20,20 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import run.endive.runtime.ByteArrayMemory;
 import run.endive.runtime.Memory;
 
-/** SPARC ADI with tags saved and restored by the kernel's own {@code adi_64.c}. */
+/**
+ * Runs SPARC's own {@code adi_64.c} as the model's store for the memory tags of swapped-out pages. ADI (Application
+ * Data Integrity) is SPARC's memory tagging.
+ *
+ * <p>The C file is compiled to WebAssembly and runs in a sandbox. Each arch hook of this class calls a C function. The
+ * C code calls back for memory, for locks, and for the instructions that load and store tags: see
+ * {@link #importHandlers}.
+ *
+ * <p>The kernel keeps the saved tags in tag buffers. Each mm has a page of descriptors, and each descriptor assigns one
+ * buffer to a range of virtual addresses.
+ *
+ * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one for each <em>granule</em>. If a
+ * page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule {@code b % granules}.
+ */
 final class AdiInC extends Adi {
     /** The bytes that one tag covers, scaled down with the page from the hardware's 64. */
     private static final int BLOCK = 8;
@@ -43,19 +56,32 @@ final class AdiInC extends Adi {
     /** {@code ASI_MCD_REAL}: the tags, by physical address. */
     private static final int TAG_ASI = 0x90;
 
-    /** The heap at boot, and no lock orders. */
-    private static final long[] START = {0, 1};
+    /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
+    private static final long[] INITIAL_STATE = {0, 1};
+
+    private static final int DESCRIPTOR_BYTES = 16;
+
+    /** The fields of a descriptor, as the C export "look" numbers them. */
+    private static final int FIELD_USERS = 0;
+
+    private static final int FIELD_FIRST_PAGE = 1;
+    private static final int FIELD_LAST_PAGE = 2;
 
     private final SourceCompiler compiler;
     private @MonotonicNonNull WasmInstance sandbox;
     private @MonotonicNonNull Heap heap;
     private final LocksInC locks;
-    private long[] state = START;
-    private boolean asking;
+    /** The snapshot of the C state after the last hook. */
+    private long[] state = INITIAL_STATE;
+    /** Whether the running call only reads saved tags for the checker, and will be rolled back. */
+    private boolean inspecting;
+    /** Whether the save hook is running. Only its allocations can be made to fail. */
     private boolean saving;
-    private boolean judgesLeaks = true;
-    private byte[] packed = new byte[0];
-    private byte[] ghost = new byte[0];
+    private boolean reportsLeaks = true;
+    /** A buffer for the tags of one page of the model, two granules to a byte. */
+    private byte[] packedTags = new byte[0];
+    /** The tags that were last restored to the page {@link #SCRATCH}, two granules to a byte. */
+    private byte[] scratchTags = new byte[0];
 
     /** The tag of each block of the pages that the running hook has written to, by PFN. */
     private final Map<Integer, byte[]> written = new HashMap<>();
@@ -82,10 +108,14 @@ final class AdiInC extends Adi {
 
     /** Compiler defines for the given number of granules per page. */
     static List<String> defines(int granules) {
-        return List.of("-DPAGE_SHIFT=" + shift(granules), "-DPT_ADI_BLOCK=" + BLOCK);
+        return List.of("-DPAGE_SHIFT=" + pageShift(granules), "-DPT_ADI_BLOCK=" + BLOCK);
     }
 
-    private static int shift(int granules) {
+    /**
+     * Returns {@code PAGE_SHIFT} for the smallest page that has a block for each granule, and at least
+     * {@link #MIN_BLOCKS}.
+     */
+    private static int pageShift(int granules) {
         return Integer.SIZE - Integer.numberOfLeadingZeros(BLOCK * Math.max(MIN_BLOCKS, granules) - 1);
     }
 
@@ -93,7 +123,7 @@ final class AdiInC extends Adi {
     private int heapBytes() {
         Geometry geometry = env().geometry();
         int pages = geometry.mms() * (1 + geometry.vas() * BUFFER_PAGES);
-        return (pages << shift(geometry.granules())) + SPARE_HEAP;
+        return (pages << pageShift(geometry.granules())) + SPARE_HEAP;
     }
 
     // ---- the sandbox, created on first use
@@ -102,10 +132,10 @@ final class AdiInC extends Adi {
         WasmInstance instance = sandbox;
         if (instance == null) {
             Geometry geometry = env().geometry();
-            packed = new byte[geometry.tagBytes()];
-            ghost = new byte[packed.length];
+            packedTags = new byte[geometry.tagBytes()];
+            scratchTags = new byte[packedTags.length];
             int wasmPages = (Heap.BASE + heapBytes()) / Memory.PAGE_SIZE + 1;
-            instance = compiler.sandbox(defines(geometry.granules()), wasmPages, answers(), ByteArrayMemory::new);
+            instance = compiler.sandbox(defines(geometry.granules()), wasmPages, importHandlers(), ByteArrayMemory::new);
             sandbox = instance;
             instance.export("start").call();
             heap = new Heap(
@@ -114,7 +144,7 @@ final class AdiInC extends Adi {
                     instance.variablesEnd(),
                     heapBytes(),
                     Heap.Links.TO_START);
-            if (!judgesLeaks) {
+            if (!reportsLeaks) {
                 heap.ignoreLeaks();
             }
         }
@@ -129,49 +159,53 @@ final class AdiInC extends Adi {
         return heap;
     }
 
-    private Map<String, WasmInstance.ImportHandler> answers() {
-        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        answers.put("alloc", a -> {
-            if (!saving && !asking) {
+    /**
+     * Implements the functions that the C code imports. Those named {@code pt_asm_*} replace inline assembly (see
+     * {@link AsmCalls}), and {@code done} is called at the end of each hook.
+     */
+    private Map<String, WasmInstance.ImportHandler> importHandlers() {
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("alloc", args -> {
+            if (!saving && !inspecting) {
                 compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
             }
             if (saving && !env().allocTagBuffer()) {
                 return 0;
             }
-            int address = heap().alloc((int) a[0]);
+            int address = heap().alloc((int) args[0]);
             if (address == 0) {
                 throw new Unsupported("out of memory: the C code holds more than " + heapBytes() + " bytes");
             }
             return address;
         });
-        answers.put("free", a -> {
-            locks.freed((int) a[0], heap().free((int) a[0]));
+        handlers.put("free", args -> {
+            locks.freed((int) args[0], heap().free((int) args[0]));
             return 0;
         });
-        answers.put("lock", a -> locks.lock((int) a[0], (int) a[1], (int) a[2], /* counts= */ !asking));
-        answers.put("unlock", a -> locks.unlock((int) a[0], (int) a[1]));
-        answers.put("done", a -> {
+        handlers.put("lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], /* counts= */ !inspecting));
+        handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
+        handlers.put("done", args -> {
             locks.requireNoneHeld();
             written.forEach(this::writeBack);
-            if (!asking) {
+            if (!inspecting) {
                 state = locks.save(heap().save());
             }
             return 0;
         });
-        answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
-        answers.put("pt_asm_membar", a -> 0);
-        answers.put("pt_asm_ldxa", a -> {
-            requireTagAsi(a[1]);
-            return tag((int) a[0]);
+        handlers.put("pt_asm_membar", args -> 0);
+        handlers.put("pt_asm_ldxa", args -> {
+            requireTagAsi(args[1]);
+            return tag((int) args[0]);
         });
-        answers.put("pt_asm_stxa", a -> {
-            requireTagAsi(a[2]);
-            setTag((int) a[1], (int) a[0]);
+        handlers.put("pt_asm_stxa", args -> {
+            requireTagAsi(args[2]);
+            setTag((int) args[1], (int) args[0]);
             return 0;
         });
-        return answers;
+        return handlers;
     }
 
     private static void requireTagAsi(long asi) {
@@ -180,9 +214,7 @@ final class AdiInC extends Adi {
         }
     }
 
-    /**
-     * The ADI version tag at an address. A page may have more blocks than the model has granules, which then repeat.
-     */
+    /** Returns the tag at a physical address, including what the running hook has written so far. */
     private long tag(int address) {
         byte[] blocks = written.get(pfnOf(address));
         return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));
@@ -193,30 +225,37 @@ final class AdiInC extends Adi {
             return 0;
         }
         int granule = block % env().geometry().granules();
-        env().readTags(Ids.pfn(pfn), packed);
-        return (byte) (packed[granule >> 1] >> 4 * (granule & 1) & 15);
+        env().readTags(Ids.pfn(pfn), packedTags);
+            return (byte) tagOfGranule(packedTags, granule);
+    }
+
+    /** Reads one 4-bit tag from an array with two tags in each byte. The even granule is in the low half. */
+    private static int tagOfGranule(byte[] tags, int granule) {
+        return (tags[granule / 2] >> (4 * (granule % 2))) & 0xf;
     }
 
     private int pfnOf(int address) {
-        return address >>> shift(env().geometry().granules());
+        return address >>> pageShift(env().geometry().granules());
     }
 
     private int blockOf(int address) {
-        return (address & (1 << shift(env().geometry().granules())) - 1) / BLOCK;
+        int pageMask = (1 << pageShift(env().geometry().granules())) - 1;
+        return (address & pageMask) / BLOCK;
     }
 
     private void setTag(int address, int version) {
-        written.computeIfAbsent(pfnOf(address), this::blocksOf)[blockOf(address)] = (byte) (version & 15);
+        written.computeIfAbsent(pfnOf(address), this::blocksOf)[blockOf(address)] = (byte) (version & 0xf);
     }
 
+    /** Returns the tag of each block of a page, as the model has them now. */
     private byte[] blocksOf(int pfn) {
         int granules = env().geometry().granules();
-        byte[] blocks = new byte[(1 << shift(granules)) / BLOCK];
+        byte[] blocks = new byte[(1 << pageShift(granules)) / BLOCK];
         if (pfn != SCRATCH) {
-            env().readTags(Ids.pfn(pfn), packed);
+            env().readTags(Ids.pfn(pfn), packedTags);
             for (int block = 0; block < blocks.length; block++) {
                 int granule = block % granules;
-                blocks[block] = (byte) (packed[granule >> 1] >> 4 * (granule & 1) & 15);
+                blocks[block] = (byte) tagOfGranule(packedTags, granule);
             }
         }
         return blocks;
@@ -225,10 +264,10 @@ final class AdiInC extends Adi {
     /** Hands a page's new tags to the model. All blocks that stand for one granule must agree. */
     private void writeBack(int pfn, byte[] blocks) {
         int granules = env().geometry().granules();
-        byte[] page = pfn == SCRATCH ? ghost : packed;
+        byte[] page = pfn == SCRATCH ? scratchTags : packedTags;
         Arrays.fill(page, (byte) 0);
         for (int granule = 0; granule < granules; granule++) {
-            page[granule >> 1] |= (byte) (blocks[granule] << 4 * (granule & 1));
+            page[granule / 2] |= (byte) (blocks[granule] << (4 * (granule % 2)));
         }
         if (pfn == SCRATCH) {
             return;
@@ -238,7 +277,7 @@ final class AdiInC extends Adi {
                 throw new Trap("restores tags that no page had");
             }
         }
-        env().writeTags(Ids.pfn(pfn), packed);
+        env().writeTags(Ids.pfn(pfn), packedTags);
     }
 
     private long call(String export, long... arguments) {
@@ -293,48 +332,52 @@ final class AdiInC extends Adi {
         if (mm < 0 || !isCovered(mm, va)) {
             return false;
         }
-        asking = true;
-        Arrays.fill(ghost, (byte) 0);
+        inspecting = true;
+        Arrays.fill(scratchTags, (byte) 0);
         heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
-        asking = false;
+        inspecting = false;
         for (int i = 0; i < out.length; i++) {
-            out[i] = (byte) (ghost[i >> 1] >> 4 * (i & 1) & 15);
+            out[i] = (byte) tagOfGranule(scratchTags, i);
         }
         return true;
     }
 
+    /** Whether a descriptor that is in use covers this virtual page. */
     private boolean isCovered(int mm, int va) {
         for (int i = 0; i < descriptors(); i++) {
-            if (call("look", mm, i, 0) > 0 && call("look", mm, i, 1) <= va && va <= call("look", mm, i, 2)) {
+            if (readDescriptor(mm, i, FIELD_USERS) > 0
+                    && readDescriptor(mm, i, FIELD_FIRST_PAGE) <= va
+                    && va <= readDescriptor(mm, i, FIELD_LAST_PAGE)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** The number of 16-byte tag storage descriptors that fit in a page. */
-    @Override
-    protected int descriptors() {
-        return (1 << shift(env().geometry().granules())) / 16;
+    private long readDescriptor(int mm, int descriptor, int field) {
+        return call("look", mm, descriptor, field);
     }
 
-    /** @throws Trap if the C code crashes or hangs */
+    /** The number of tag storage descriptors that fit in a page. */
+    @Override
+    protected int descriptors() {
+        return (1 << pageShift(env().geometry().granules())) / DESCRIPTOR_BYTES;
+    }
+
+    /**
+     * Reports each descriptor that counts more users than its range has swap or migration entries.
+     *
+     * @throws Trap if the C code crashes or hangs
+     */
     @Override
     public void leakedTags(Consumer<String> report) {
-        if (!judgesLeaks) {
+        if (!reportsLeaks) {
             return;
         }
         for (int mm = 0; mm < env().geometry().mms(); mm++) {
             for (int i = 0; i < descriptors(); i++) {
-                long users = call("look", mm, i, 0);
-                long end = users == 0
-                        ? -1
-                        : Math.min(call("look", mm, i, 2), env().geometry().vas() - 1);
-                int nonPresent = 0;
-                for (int va = users == 0 ? 0 : (int) call("look", mm, i, 1); va <= end; va++) {
-                    long pte = env().pte(mm, Ids.vpn(va));
-                    nonPresent += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
-                }
+                long users = readDescriptor(mm, i, FIELD_USERS);
+                int nonPresent = users == 0 ? 0 : countSwapAndMigrationEntries(mm, i);
                 if (users > nonPresent) {
                     report.accept("descriptor " + i + " of mm " + mm + ": " + users + " users for " + nonPresent
                             + " swap or migration entries");
@@ -343,9 +386,21 @@ final class AdiInC extends Adi {
         }
     }
 
+    private int countSwapAndMigrationEntries(int mm, int descriptor) {
+        long lastPage = Math.min(readDescriptor(mm, descriptor, FIELD_LAST_PAGE), env().geometry().vas() - 1);
+        int count = 0;
+        for (int va = (int) readDescriptor(mm, descriptor, FIELD_FIRST_PAGE); va <= lastPage; va++) {
+            long pte = env().pte(mm, Ids.vpn(va));
+            if (pte != PteCodec.NONE && !PteCodec.isMapped(pte)) {
+                count++;
+            }
+        }
+        return count;
+    }
+
     /** Lets a run go on past a leak. Call before the first hook. */
     AdiInC ignoringLeaks() {
-        judgesLeaks = false;
+        reportsLeaks = false;
         return this;
     }
 

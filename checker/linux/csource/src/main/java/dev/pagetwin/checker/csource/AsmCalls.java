@@ -9,14 +9,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}. */
+/**
+ * Replaces each inline assembly statement in LLVM IR with a call to {@code pt_asm_MNEMONIC}.
+ *
+ * <p>SPARC assembly cannot be compiled to WebAssembly. After this rewrite, an instruction such as {@code ldxa} is a
+ * call of the imported function {@code pt_asm_ldxa}, which {@link AdiInC} implements in Java.
+ */
 final class AsmCalls {
     static final String PREFIX = "pt_asm_";
 
     /** The operands that the host's {@code ldxa} and {@code stxa} expect, without white space. */
     private static final Map<String, String> OPERANDS = Map.of("ldxa", "[$1]$2,$0", "stxa", "$0,[$1]$2");
 
+    /** A quoted string of the IR. The group is its contents. */
     private static final String TEXT = "\"((?:[^\"\\\\]|\\\\.)*)\"";
+    /**
+     * Matches {@code call TYPE asm "TEMPLATE", "CONSTRAINTS"(ARGUMENTS) REST}. The groups are the call keyword, the
+     * type, the template, the constraints, the arguments and the rest of the line.
+     */
     private static final Pattern ASM = Pattern.compile(
             "((?:tail )?call) (\\S+) asm (?:sideeffect )?" + TEXT + ", " + TEXT + "\\((.*?)\\)(?: #\\d+)?(.*)");
 
@@ -25,7 +35,11 @@ final class AsmCalls {
 
     private AsmCalls() {}
 
-    /** A statement with several instructions, or with other operands, gets a name that the host does not implement. */
+    /**
+     * Returns the function's name for an assembly template, in which the IR writes a tab as {@code \09} and a newline
+     * as {@code \0A}. A template with several instructions, or with unexpected operands, gets a name that Java does not
+     * implement, so the file is refused later.
+     */
     private static String nameOf(String template) {
         List<String> mnemonics = new ArrayList<>();
         for (String instruction : template.replace("\\09", " ").split("\\\\0A|;", -1)) {

@@ -9,23 +9,26 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Statements of a C function that run together: from its start, a branch, a label or the end of a branch, up to the
- * next of these.
+ * A run of statements in a C function that execute together. {@link SourceCoverage} puts one probe into each block.
+ *
+ * <p>A block begins at the start of the function, after a branch or a label, or after the end of a branch. A
+ * {@link Unit} is one piece of parsed source, such as a statement, the header of an {@code if}, or a closing brace.
  *
  * @param before the unit that precedes the block in the text
- * @param guard the words of the branch or label that leads to the block; empty if there is none
+ * @param guard the tokens of the branch or label that leads to the block; empty if there is none
  * @param isBody whether the block is the one statement of a branch without braces
  */
 record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> units) {
-    /** The blocks of a function. The first is its entry, which may be empty. */
+    /** Splits a function into blocks. The first block is its entry, which may be empty. */
     static List<BasicBlock> of(SourceFunction function) {
         List<Unit> body = function.body();
         List<BasicBlock> blocks = new ArrayList<>();
         blocks.add(new BasicBlock(body.get(0), List.of(), /* isBody= */ false, new ArrayList<>()));
+        // The nesting depths of the open do loops. The "while" that ends such a loop begins no block.
         Deque<Integer> depthsOfDo = new ArrayDeque<>();
         List<String> guard = List.of();
-        boolean continues = true;
-        boolean afterControl = false;
+        boolean inSameBlock = true;
+        boolean followsControlHeader = false;
         for (int i = 1; i < body.size(); i++) {
             Unit unit = body.get(i);
             String keyword = unit.words().get(0);
@@ -34,21 +37,21 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
                 depthsOfDo.push(unit.depth());
             }
             if (isCode(unit) && !keyword.equals("else") && !endsDo) {
-                if (!continues) {
-                    blocks.add(new BasicBlock(body.get(i - 1), guard, afterControl, new ArrayList<>()));
+                if (!inSameBlock) {
+                    blocks.add(new BasicBlock(body.get(i - 1), guard, followsControlHeader, new ArrayList<>()));
                 }
                 blocks.get(blocks.size() - 1).units().add(unit);
                 guard = List.of();
-                continues = !afterControl;
+                inSameBlock = !followsControlHeader;
             }
             if (unit.is(Kind.CONTROL, Kind.LABEL)) {
                 guard = unit.words();
             }
             if (unit.is(Kind.CONTROL, Kind.LABEL, Kind.CLOSE, Kind.CONDITIONAL)) {
-                continues = false;
+                inSameBlock = false;
             }
             if (!keyword.equals("#")) {
-                afterControl = unit.is(Kind.CONTROL);
+                followsControlHeader = unit.is(Kind.CONTROL);
             }
         }
         return blocks;
@@ -73,11 +76,12 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
 
     /** The text to insert after {@link #before}, so that the block begins with a call. */
     String prefix(String call) {
-        // This form is one statement with what follows, and takes no else of an outer branch.
+        // A body without braces must stay one statement. "if (call, 0) ; else BODY" is one, always runs BODY, and
+        // cannot capture the else of an outer branch.
         return isBody ? " if (" + call + ", 0) ; else " : " " + call + ";";
     }
 
-    /** The block and its condition, whatever their layout. */
+    /** The tokens of the guard and of the statements, by which blocks are compared before and after a patch. */
     List<String> words() {
         List<String> words = new ArrayList<>(guard);
         units.forEach(unit -> words.addAll(unit.words()));
@@ -92,6 +96,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
                                 || isUnconditionalWarning(unit));
     }
 
+    /** Whether the unit is a statement such as {@code WARN_ON(1)} or {@code BUG_ON(true)}. */
     private static boolean isUnconditionalWarning(Unit unit) {
         List<String> words = unit.words();
         return words.get(0).matches("(VM_)?(WARN|BUG)(_\\w+)?")

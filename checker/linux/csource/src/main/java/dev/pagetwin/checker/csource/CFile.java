@@ -18,17 +18,23 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A minimal parser for kernel-style C, where function braces are in the first column. It lists definitions and removes
- * unused ones.
+ * Lists the names that a C file defines and uses, and can cut the file down to some of its functions.
+ *
+ * <p>The file is read in two ways. {@link SourceFile} parses its tokens. The constructor also scans its lines, relying
+ * on the kernel's style, where the braces of a function are in the first column. That scan gives the line range of each
+ * definition, and still works if the file has a syntax error.
  */
 final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
+    /** A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is its name. */
     private static final Pattern MACRO =
             Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
+    /** A plain variable, such as {@code int counts[4] = ...;}. The group is its name. */
     private static final Pattern VARIABLE =
             Pattern.compile("(\\w+)\\s*(?:\\[[^\\]]*\\]\\s*)*(?:=.*)?;\\s*$", Pattern.DOTALL);
 
+    /** The tokens of a prototype (name in group 1) or of an {@code extern} variable (name in group 2). */
     private static final Pattern DECLARED =
             Pattern.compile("[\\w *]+ (\\w+) \\( .*|extern [\\w *]+ (\\w+) (?:\\[.*)?;");
 
@@ -40,41 +46,60 @@ final class CFile {
     private final SourceFile parsed;
     private final List<Part> parts = new ArrayList<>();
 
-    /** A function or variable definition, with its line range, signature and name. */
+    /**
+     * A function or variable definition.
+     *
+     * @param from the index of its first line
+     * @param to the index of its last line
+     * @param head the signature of a function, or the whole text of a variable, without comments
+     */
     private record Part(int from, int to, String head, String name, boolean function) {}
 
     CFile(String text) {
         lines = text.lines().toList();
         parsed = SourceFile.of("file.c", text);
+        // The first line of the definition that is being read.
         int start = 0;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
             if (line.equals("{")) {
+                // The body of a function.
                 int end = i;
                 while (end < lines.size() - 1 && !lines.get(end).startsWith("}")) {
                     end++;
                 }
-                add(start, end, i, /* function= */ true);
+                addPart(start, end, i, /* function= */ true);
                 i = end;
                 start = end + 1;
             } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
                 start = i + 1;
-            } else if (!line.startsWith("\t") && !line.startsWith(" ") && line.endsWith("{") && !line.contains("=")) {
+            } else if (opensType(line)) {
                 while (i < lines.size() - 1 && !lines.get(i).startsWith("}")) {
                     i++;
                 }
                 start = i + 1;
-            } else if (line.endsWith(";")
-                    || line.endsWith(")")
-                            && i + 1 < lines.size()
-                            && lines.get(i + 1).isBlank()) {
-                add(start, i, i + 1, /* function= */ false);
+            } else if (endsVariable(lines, i)) {
+                addPart(start, i, i + 1, /* function= */ false);
                 start = i + 1;
             }
         }
     }
 
-    private void add(int from, int to, int headEnd, boolean function) {
+    /** Records a definition, if a name can be found in its lines before {@code headEnd}. */
+    /** Whether a line opens the body of a struct, union or enum. */
+    private static boolean opensType(String line) {
+        boolean isIndented = line.startsWith("\t") || line.startsWith(" ");
+        return !isIndented && line.endsWith("{") && !line.contains("=");
+    }
+
+    /** Whether a line ends with a semicolon, or ends a macro call that a blank line follows. */
+    private static boolean endsVariable(List<String> lines, int index) {
+        String line = lines.get(index);
+        boolean nextIsBlank = index + 1 < lines.size() && lines.get(index + 1).isBlank();
+        return line.endsWith(";") || (line.endsWith(")") && nextIsBlank);
+    }
+
+    private void addPart(int from, int to, int headEnd, boolean function) {
         String head = Lexer.blank(String.join("\n", lines.subList(from, headEnd)), Lexer.Kind.COMMENT);
         Matcher matcher = function ? FUNCTION.matcher(head) : MACRO.matcher(head);
         if (function ? matcher.find() : matcher.matches()) {
@@ -90,8 +115,8 @@ final class CFile {
     /** Maps function names to signatures, which have one space between words. */
     Map<String, String> functions() {
         Map<String, String> heads = new HashMap<>();
-        // A stray bracket hides functions from the parser. The layout still shows them, so that clang gets to name the
-        // error.
+        // A stray bracket hides functions from the token parser. The scan of lines still finds them, so the file gets
+        // as far as clang, which reports the real error.
         parts.stream().filter(Part::function).forEach(part -> heads.put(part.name(), spaced(part.head())));
         parsed.functions()
                 .forEach(function -> heads.put(
@@ -152,7 +177,7 @@ final class CFile {
         return lines.get(number - 1).strip();
     }
 
-    /** The line, from 1, in which the name is first called or used; 0 if in none. */
+    /** Returns the number of the first line outside a directive that has this name, or 0 if there is none. */
     int lineOf(String name) {
         Pattern used = Pattern.compile("\\b" + Pattern.quote(name) + "\\b");
         for (int i = 0; i < lines.size(); i++) {
@@ -163,31 +188,34 @@ final class CFile {
         return 0;
     }
 
-    /** Keeps only these functions, their dependencies and variables that a header may use. Preserves line numbers. */
+    /**
+     * Returns the text with only these functions, all that they refer to, and the global variables, which a header may
+     * use. The lines of other definitions are left blank, so line numbers stay the same.
+     */
     String only(Set<String> functions) {
         Set<Part> kept = new HashSet<>();
         Set<String> wanted = new HashSet<>(functions);
-        boolean more = true;
-        while (more) {
-            more = false;
+        boolean keptMore = true;
+        while (keptMore) {
+            keptMore = false;
             for (Part part : parts) {
-                boolean shared = !part.function() && !part.head().matches("(?s)\\s*(static\\b|\\w+\\().*");
-                if ((shared || wanted.contains(part.name())) && kept.add(part)) {
+                boolean isGlobalVariable = !part.function() && !part.head().matches("(?s)\\s*(static\\b|\\w+\\().*");
+                if ((isGlobalVariable || wanted.contains(part.name())) && kept.add(part)) {
                     String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
                     WORD.matcher(Lexer.blank(text, Lexer.Kind.COMMENT))
                             .results()
                             .forEach(match -> wanted.add(match.group()));
-                    more = true;
+                    keptMore = true;
                 }
             }
         }
-        List<String> left = new ArrayList<>(lines);
+        List<String> keptLines = new ArrayList<>(lines);
         parts.stream().filter(part -> !kept.contains(part)).forEach(part -> {
             for (int i = part.from(); i <= part.to(); i++) {
-                left.set(i, "");
+                keptLines.set(i, "");
             }
         });
-        return String.join("\n", left) + "\n";
+        return String.join("\n", keptLines) + "\n";
     }
 
     /** Reads a source file. A byte that is not UTF-8, as in an old comment, is replaced. */

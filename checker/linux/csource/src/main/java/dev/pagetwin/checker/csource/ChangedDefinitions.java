@@ -10,8 +10,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The macros, constants and variables that a patch adds or changes. They have no code of their own, so their uses
- * count.
+ * Finds the macros, constants and variables that a patch adds or changes, and tells which of them no test has used.
+ *
+ * <p>A definition has no code that a coverage probe could see. So it counts as tested once a block has run that
+ * mentions it, either directly or through other definitions. {@link SourceCoverage} supplies the tokens of those
+ * blocks.
  */
 final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
@@ -19,20 +22,20 @@ final class ChangedDefinitions {
     private final List<Definition> changed = new ArrayList<>();
 
     /** The definitions of all compiled files. */
-    private final List<Unit> known = new ArrayList<>();
+    private final List<Unit> allDefinitions = new ArrayList<>();
 
     /** The macros that the preprocessor has met, without white space. Those behind a false {@code #if} are absent. */
     private final Set<String> activeMacros = new HashSet<>();
 
     ChangedDefinitions(List<PatchedSources.Change> changes) {
         for (PatchedSources.Change change : changes) {
-            List<List<String>> old = new ArrayList<>();
-            change.before().units().forEach(unit -> old.add(unit.words()));
+            List<List<String>> oldUnits = new ArrayList<>();
+            change.before().units().forEach(unit -> oldUnits.add(unit.words()));
             List<Unit> units = change.after().units();
             for (int i = 0; i < units.size(); i++) {
                 Unit unit = units.get(i);
                 boolean isGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
-                if (unit.is(Unit.Kind.DEFINITION) && !old.remove(unit.words()) && !isType(unit) && !isGuard) {
+                if (unit.is(Unit.Kind.DEFINITION) && !oldUnits.remove(unit.words()) && !isType(unit) && !isGuard) {
                     changed.add(new Definition(change.copy(), unit));
                 }
             }
@@ -48,6 +51,7 @@ final class ChangedDefinitions {
         return !isMacro(unit) && (words.contains("typedef") || words.contains("{") && !words.contains("="));
     }
 
+    /** Whether the two units are {@code #ifndef NAME} and {@code #define NAME}. */
     private static boolean isIncludeGuard(Unit previous, Unit unit) {
         return compact(previous).equals("#ifndef" + unit.name())
                 && compact(unit).equals("#define" + unit.name());
@@ -57,6 +61,7 @@ final class ChangedDefinitions {
         return compact(String.join("", unit.words()));
     }
 
+    /** Removes white space and line continuations, so that texts can be compared whatever their layout. */
     private static String compact(String code) {
         return code.replaceAll("[\\s\\\\]", "");
     }
@@ -67,7 +72,7 @@ final class ChangedDefinitions {
 
     /** Learns the definitions of a file that is compiled, since one may use another. */
     void learn(SourceFile file) {
-        file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(known::add);
+        file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(allDefinitions::add);
     }
 
     /** Takes the output of the preprocessor, with its {@code #define} lines. */
@@ -88,7 +93,7 @@ final class ChangedDefinitions {
         boolean grew = true;
         while (grew) {
             grew = false;
-            for (Unit unit : known) {
+            for (Unit unit : allDefinitions) {
                 if (unit.words().stream().anyMatch(names::contains)) {
                     grew |= names.add(unit.name());
                 }

@@ -6,11 +6,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The signatures with which the export wrappers call the user's functions. To WebAssembly a page, a folio, a swap entry
- * and a count are all the same type, so the linker would let a wrong call through.
+ * Lists the entry points of the user's C files, which are the functions that pagetwin calls, and checks their parameter
+ * types.
+ *
+ * <p>The calls are made by export wrappers: small C functions of pagetwin that Java can call. To WebAssembly a page, a
+ * folio, a swap entry and a count are all the same type, so the linker would let a call with wrong arguments through.
  */
 final class EntryPoints {
-    /** arm64's functions that are called where a tag store lacks a hook of core mm, and that hook. */
+    /** Maps each arm64 function to the hook of core mm that it replaces, if the files do not define that hook. */
     static final Map<String, String> FALLBACKS = Map.of(
             "mte_save_tags", "arch_prepare_to_swap",
             "mte_restore_tags", "arch_swap_restore",
@@ -21,6 +24,7 @@ final class EntryPoints {
     private static final List<String> RESTORE = List.of("swp_entry_t, struct folio *", "swp_entry_t, struct page *");
     private static final List<String> ADI = List.of("struct mm_struct *, struct vm_area_struct *, int, pte_t");
 
+    /** The parameter lists that the wrappers can supply for each entry point. They differ between kernel versions. */
     private static final Map<String, List<String>> PARAMETERS = Map.ofEntries(
             Map.entry("arch_prepare_to_swap", SAVE),
             Map.entry("mte_save_tags", SAVE),
@@ -57,7 +61,7 @@ final class EntryPoints {
         return parameters(signature).endsWith("struct folio *");
     }
 
-    /** Whether an export wrapper calls this function, if the files define these. */
+    /** Whether an export wrapper calls {@code name}. {@code functions} has the signatures of all defined functions. */
     static boolean isCalled(String name, Map<String, String> functions) {
         return PARAMETERS.containsKey(name) && !functions.containsKey(FALLBACKS.getOrDefault(name, ""));
     }

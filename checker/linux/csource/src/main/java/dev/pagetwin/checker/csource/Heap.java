@@ -6,11 +6,27 @@ import java.util.Arrays;
 import run.endive.runtime.Memory;
 
 /**
- * The C code's heap, with snapshots of its globals and reachable allocations.
+ * Implements {@code kzalloc} and {@code kfree} for C code in a WebAssembly sandbox, and saves and restores that code's
+ * state, so that a search can return to it.
  *
- * <p>Snapshots are canonical: allocations are relocated in traversal order, so their addresses do not distinguish
- * states. Any word that points into an allocation counts as a pointer, unless {@link Links} excludes it. The heap's
- * base address makes false pointers unlikely; one would corrupt the restored state, which the search detects.
+ * <p>The heap is divided into <em>chunks</em> of 16 bytes. An allocation takes consecutive chunks.
+ *
+ * <p>{@link #save} works like a copying garbage collector:
+ *
+ * <ol>
+ *   <li>It records each word of the global variables that has changed since boot.
+ *   <li>A word that points into an allocation counts as a pointer. That allocation is queued and gets the next free
+ *       address of a compacted heap. The word is recorded with the new address.
+ *   <li>It records the queued allocations in the same way, which may queue more.
+ *   <li>An allocation that was never reached is a leak.
+ * </ol>
+ *
+ * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The odd {@link #BASE}
+ * makes it unlikely that data is mistaken for a pointer. Such a mistake would corrupt the restored state, which the
+ * search detects.
+ *
+ * <p>A snapshot has these 64-bit words: the number of changed global words; for each of them, its offset in the high
+ * half and its value in the low half; and for each allocation, its size in bytes followed by its contents.
  */
 final class Heap {
     /** Where a pointer that is stored in an allocation may point. A global may always point anywhere. */
@@ -28,215 +44,258 @@ final class Heap {
     /** The heap's base: above the stack and globals, at an address unlikely to occur as data. */
     static final int BASE = 0x0002f5a0;
 
-    private static final int GRAIN = 16;
+    private static final int CHUNK_BYTES = 16;
+
+    /** The values of {@link #sizeAt} for a chunk that does not start an allocation. */
+    private static final int FREE = 0;
+
+    private static final int INTERIOR = -1;
+
+    private static final long LOW_HALF = 0xffffffffL;
 
     /** Poison for freed memory, to expose use after free. */
     private static final byte FREED = 0x6b;
 
     private final Memory memory;
-    private final int from;
-    private final byte[] boot;
+    private final int globalsStart;
+    private final byte[] globalsAtBoot;
     private final Links links;
 
-    /** Per 16-byte unit: the size in bytes of the allocation starting there, 0 if free, -1 inside an allocation. */
-    private final int[] size;
+    /** For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. */
+    private final int[] sizeAt;
 
-    /** Per 16-byte unit: the relocation target of the allocation starting there; 0 if not yet visited. */
-    private final int[] moved;
+    /** For each chunk that starts an allocation: its address in the snapshot, or 0 if no pointer to it was seen yet. */
+    private final int[] newAddressAt;
 
-    private int used;
-    private int grains;
-    private int[] order = new int[16];
-    private int found;
-    private int next;
-    private boolean judgesLeaks = true;
+    private int liveAllocations;
+    /** All chunks from this index on are free. */
+    private int chunksTouched;
+    /** The first chunks of the allocations that {@link #save} has reached, in the order of their discovery. */
+    private int[] queue = new int[16];
+    private int queueLength;
+    /** The address that the next allocation to be reached gets in the snapshot. */
+    private int nextNewAddress;
+    private boolean reportsLeaks = true;
 
     /**
      * Creates the heap of a fresh sandbox.
      *
-     * @param from the start address of the globals
-     * @param to their end address
+     * @param globalsStart the start address of the globals
+     * @param globalsEnd their end address
      * @param bytes the heap size
      */
-    Heap(Memory memory, int from, int to, int bytes, Links links) {
+    Heap(Memory memory, int globalsStart, int globalsEnd, int bytes, Links links) {
         this.links = links;
         this.memory = memory;
-        this.from = from;
-        this.size = new int[bytes / GRAIN];
-        this.moved = new int[bytes / GRAIN];
-        this.boot = memory.readBytes(from, (to - from + 3) & -4);
+        this.globalsStart = globalsStart;
+        this.sizeAt = new int[bytes / CHUNK_BYTES];
+        this.newAddressAt = new int[bytes / CHUNK_BYTES];
+        int globalBytes = (globalsEnd - globalsStart + Integer.BYTES - 1) & -Integer.BYTES; // rounded up to whole words
+        this.globalsAtBoot = memory.readBytes(globalsStart, globalBytes);
     }
 
     /** First-fit {@code kzalloc}. Returns 0 if the heap is full. */
     int alloc(int bytes) {
-        int need = grains(bytes);
-        int at = 0;
-        while (at + need <= size.length) {
-            int free = 0;
-            while (free < need && size[at + free] == 0) {
-                free++;
+        int chunksNeeded = chunksFor(bytes);
+        int start = 0;
+        while (start + chunksNeeded <= sizeAt.length) {
+            int freeChunks = 0;
+            while (freeChunks < chunksNeeded && sizeAt[start + freeChunks] == FREE) {
+                freeChunks++;
             }
-            if (free == need) {
-                take(at, bytes);
-                memory.fill((byte) 0, address(at), address(at + need));
-                return address(at);
+            if (freeChunks == chunksNeeded) {
+                markAllocated(start, bytes);
+                memory.fill((byte) 0, addressOf(start), addressOf(start + chunksNeeded));
+                return addressOf(start);
             }
-            at += free + 1;
+            start += freeChunks + 1;
         }
         return 0;
     }
 
-    private static int grains(int bytes) {
-        return Math.max(1, (bytes + GRAIN - 1) / GRAIN);
+    private static int chunksFor(int bytes) {
+        return Math.max(1, (bytes + CHUNK_BYTES - 1) / CHUNK_BYTES);
     }
 
-    private static int address(int grain) {
-        return BASE + grain * GRAIN;
+    private static int addressOf(int chunk) {
+        return BASE + chunk * CHUNK_BYTES;
     }
 
-    private void take(int at, int bytes) {
-        size[at] = Math.max(1, bytes);
-        Arrays.fill(size, at + 1, at + grains(bytes), -1);
-        used++;
-        grains = Math.max(grains, at + grains(bytes));
+    private void markAllocated(int start, int bytes) {
+        sizeAt[start] = Math.max(1, bytes);
+        Arrays.fill(sizeAt, start + 1, start + chunksFor(bytes), INTERIOR);
+        liveAllocations++;
+        chunksTouched = Math.max(chunksTouched, start + chunksFor(bytes));
     }
 
     /** {@code kfree}. Returns the size of the block in bytes. */
     int free(int address) {
-        int at = grain(address);
-        if (at < 0 || size[at] <= 0 || address != address(at)) {
-            throw new Trap(at >= 0 && size[at] == 0 ? "double kfree" : "kfree of an invalid pointer");
+        int start = chunkOf(address);
+        if (start < 0 || !startsAllocation(start) || address != addressOf(start)) {
+            throw new Trap(start >= 0 && sizeAt[start] == FREE ? "double kfree" : "kfree of an invalid pointer");
         }
-        int end = at + grains(size[at]);
-        memory.fill(FREED, address(at), address(end));
-        Arrays.fill(size, at, end, 0);
-        used--;
-        return (end - at) * GRAIN;
+        int end = start + chunksFor(sizeAt[start]);
+        memory.fill(FREED, addressOf(start), addressOf(end));
+        Arrays.fill(sizeAt, start, end, FREE);
+        liveAllocations--;
+        return (end - start) * CHUNK_BYTES;
     }
 
-    /** The index of the 16-byte unit containing an address, or -1. */
-    private int grain(int address) {
-        int at = address - BASE;
-        return at < 0 || at >= size.length * GRAIN ? -1 : at / GRAIN;
+    private boolean startsAllocation(int chunk) {
+        return sizeAt[chunk] > 0;
+    }
+
+    /** The index of the chunk that contains an address, or -1 if the address is outside the heap. */
+    private int chunkOf(int address) {
+        int offset = address - BASE;
+        return offset < 0 || offset >= sizeAt.length * CHUNK_BYTES ? -1 : offset / CHUNK_BYTES;
     }
 
     /**
-     * Runs C, and undoes what it has written. A snapshot would not do: dense tags can look like a pointer, which
-     * {@link #load} would change.
+     * Runs calls into C, and then undoes all that they wrote. This copies the raw bytes. A snapshot would not do,
+     * because packed tags can look like a pointer, which {@link #save} would relocate.
      */
     void rollBack(Runnable calls) {
-        byte[] globals = memory.readBytes(from, boot.length);
-        byte[] contents = memory.readBytes(BASE, grains * GRAIN);
-        int[] sizes = Arrays.copyOf(size, grains);
-        int allocations = used;
+        byte[] globals = memory.readBytes(globalsStart, globalsAtBoot.length);
+        byte[] contents = memory.readBytes(BASE, chunksTouched * CHUNK_BYTES);
+        int[] sizes = Arrays.copyOf(sizeAt, chunksTouched);
+        int allocations = liveAllocations;
         calls.run();
-        memory.write(from, globals, 0, globals.length);
+        memory.write(globalsStart, globals, 0, globals.length);
         memory.write(BASE, contents, 0, contents.length);
-        Arrays.fill(size, sizes.length, grains, 0);
-        System.arraycopy(sizes, 0, size, 0, sizes.length);
-        grains = sizes.length;
-        used = allocations;
+        Arrays.fill(sizeAt, sizes.length, chunksTouched, FREE);
+        System.arraycopy(sizes, 0, sizeAt, 0, sizes.length);
+        chunksTouched = sizes.length;
+        liveAllocations = allocations;
     }
 
-    // ---- snapshots: the count, offsets and values of changed globals, then each allocation's size and contents
+    // ---- snapshots
 
     /** Takes a snapshot. Throws {@link Trap} if an allocation is unreachable. */
     long[] save() {
-        Arrays.fill(moved, 0, grains, 0);
-        found = 0;
-        next = BASE;
-        long[] out = new long[16];
-        int at = 1;
-        for (int i = 0; i < boot.length; i += 4) {
-            int now = memory.readInt(from + i);
-            if (now != bootWord(i)) {
-                out = room(out, at);
-                out[at++] = (long) i << 32 | relocate(now, Links.ANYWHERE) & 0xffffffffL;
+        Arrays.fill(newAddressAt, 0, chunksTouched, 0);
+        queueLength = 0;
+        nextNewAddress = BASE;
+        long[] snapshot = new long[16];
+        int length = 1;
+        for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
+            int value = memory.readInt(globalsStart + offset);
+            if (value != bootWord(offset)) {
+                snapshot = withRoomFor(snapshot, length);
+                snapshot[length++] = pack(offset, relocate(value, Links.ANYWHERE));
             }
         }
-        out[0] = at - 1;
-        for (int block = 0; block < found; block++) {
-            int start = order[block];
-            int bytes = size[start];
-            out = room(out, at + bytes / 8 + 2);
-            out[at++] = bytes;
-            for (int i = 0; i < bytes; i += 8) {
-                long high = i + 4 < bytes ? word(start, i + 4, bytes) : 0;
-                out[at++] = high << 32 | word(start, i, bytes) & 0xffffffffL;
+        snapshot[0] = length - 1;
+        // The queue grows while this loop finds pointers.
+        for (int i = 0; i < queueLength; i++) {
+            int start = queue[i];
+            int bytes = sizeAt[start];
+            snapshot = withRoomFor(snapshot, length + bytes / Long.BYTES + 2);
+            snapshot[length++] = bytes;
+            for (int offset = 0; offset < bytes; offset += Long.BYTES) {
+                int highOffset = offset + Integer.BYTES;
+                int high = highOffset < bytes ? snapshotWord(start, highOffset, bytes) : 0;
+                snapshot[length++] = pack(high, snapshotWord(start, offset, bytes));
             }
         }
-        while (found != used) {
-            int lost = 0;
-            while (size[lost] <= 0 || moved[lost] != 0) {
-                lost++;
-            }
-            if (judgesLeaks) {
-                throw new Trap(
-                        "a block of " + size[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
-            }
-            free(address(lost));
+        handleLeaks();
+        return Arrays.copyOf(snapshot, length);
         }
-        return Arrays.copyOf(out, at);
-    }
+
+        private static long pack(int high, int low) {
+            return ((long) high << Integer.SIZE) | (low & LOW_HALF);
+        }
+
+        /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
+        private void handleLeaks() {
+            while (queueLength != liveAllocations) {
+                int lost = 0;
+                while (!startsAllocation(lost) || newAddressAt[lost] != 0) {
+                    lost++;
+                }
+                if (reportsLeaks) {
+                    throw new Trap(
+                            "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
+                }
+                free(addressOf(lost));
+            }
+        }
 
     /** Makes {@link #save} free an unreachable allocation, and not throw. */
     void ignoreLeaks() {
-        judgesLeaks = false;
+        reportsLeaks = false;
     }
 
-    private static long[] room(long[] out, int at) {
-        return at < out.length ? out : Arrays.copyOf(out, 2 * at);
+    private static long[] withRoomFor(long[] array, int index) {
+        return index < array.length ? array : Arrays.copyOf(array, 2 * index);
     }
 
-    private int bootWord(int i) {
-        return boot[i] & 255 | (boot[i + 1] & 255) << 8 | (boot[i + 2] & 255) << 16 | boot[i + 3] << 24;
+    /** The little-endian word that the globals had at this offset at boot. */
+    private int bootWord(int offset) {
+        return (globalsAtBoot[offset] & 0xff)
+                | (globalsAtBoot[offset + 1] & 0xff) << 8
+                | (globalsAtBoot[offset + 2] & 0xff) << 16
+                | globalsAtBoot[offset + 3] << 24;
     }
 
-    private int word(int grain, int i, int bytes) {
-        int at = address(grain) + i;
-        return i + 4 <= bytes ? relocate(memory.readInt(at), links) : memory.readInt(at) & -1 >>> 8 * (i + 4 - bytes);
+    /**
+     * Returns a word of an allocation as the snapshot records it. A whole word may be a pointer, and is relocated. A
+     * last, partial word is cut to the bytes that belong to the allocation.
+     */
+    private int snapshotWord(int start, int offset, int allocationBytes) {
+        int value = memory.readInt(addressOf(start) + offset);
+        int excessBytes = offset + Integer.BYTES - allocationBytes;
+        if (excessBytes <= 0) {
+            return relocate(value, links);
+        }
+        return value & (-1 >>> (Byte.SIZE * excessBytes));
     }
 
-    /** Relocates a heap pointer to the address that it will have after {@link #load}. */
+    /**
+     * If the word is a pointer into an allocation, returns the value that it will have after {@link #load}, and queues
+     * the allocation if it is new. Returns any other word unchanged.
+     */
     private int relocate(int word, Links allowed) {
-        int grain = grain(word);
-        if (grain < 0 || size[grain] == 0) {
+        int chunk = chunkOf(word);
+        if (chunk < 0 || sizeAt[chunk] == FREE) {
             return word;
         }
-        while (size[grain] == -1) {
-            grain--;
+        while (sizeAt[chunk] == INTERIOR) {
+            chunk--;
         }
-        int offset = word - address(grain);
-        if (offset >= size[grain] || (offset > 0 && allowed == Links.TO_START)) {
+        int offset = word - addressOf(chunk);
+        if (offset >= sizeAt[chunk] || (offset > 0 && allowed == Links.TO_START)) {
             return word;
         }
-        if (moved[grain] == 0) {
-            if (found == order.length) {
-                order = Arrays.copyOf(order, 2 * found);
+        if (newAddressAt[chunk] == 0) {
+            if (queueLength == queue.length) {
+                queue = Arrays.copyOf(queue, 2 * queueLength);
             }
-            order[found++] = grain;
-            moved[grain] = next;
-            next += grains(size[grain]) * GRAIN;
+            queue[queueLength++] = chunk;
+            newAddressAt[chunk] = nextNewAddress;
+            nextNewAddress += chunksFor(sizeAt[chunk]) * CHUNK_BYTES;
         }
-        return moved[grain] + offset;
+        return newAddressAt[chunk] + offset;
     }
 
     /** Restores a snapshot from {@link #save}. A single zero word is the initial state. */
     void load(long[] saved) {
-        memory.write(from, boot, 0, boot.length);
-        int variables = (int) saved[0];
-        for (int i = 1; i <= variables; i++) {
-            memory.writeI32(from + (int) (saved[i] >>> 32), (int) saved[i]);
+        memory.write(globalsStart, globalsAtBoot, 0, globalsAtBoot.length);
+        int changedGlobals = (int) saved[0];
+        for (int i = 1; i <= changedGlobals; i++) {
+            int offset = (int) (saved[i] >>> Integer.SIZE);
+            memory.writeI32(globalsStart + offset, (int) saved[i]);
         }
-        Arrays.fill(size, 0, grains, 0);
-        used = 0;
-        grains = 0;
-        for (int at = 1 + variables; at < saved.length; ) {
-            int bytes = (int) saved[at++];
-            int grain = grains;
-            take(grain, bytes);
-            for (int i = 0; i < bytes; i += 8) {
-                memory.writeLong(address(grain) + i, saved[at++]);
+        Arrays.fill(sizeAt, 0, chunksTouched, FREE);
+        liveAllocations = 0;
+        chunksTouched = 0;
+        int position = 1 + changedGlobals;
+        while (position < saved.length) {
+            int bytes = (int) saved[position++];
+            int start = chunksTouched;
+            markAllocated(start, bytes);
+            for (int offset = 0; offset < bytes; offset += Long.BYTES) {
+                memory.writeLong(addressOf(start) + offset, saved[position++]);
             }
         }
     }

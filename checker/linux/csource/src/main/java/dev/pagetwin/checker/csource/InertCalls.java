@@ -11,9 +11,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The kernel functions whose effect the model cannot see: their stubs do nothing, or the model does their work anyway.
+ * Finds calls of kernel functions whose effect the model cannot see, such as barriers and cache flushes.
+ *
+ * <p>These calls are <em>inert</em>: their stubs do nothing, or the model does their work anyway. A patch that removes
+ * one would pass every test, even if it breaks a real kernel. So {@link SourceCoverage} reports such a change as
+ * untested.
  */
 final class InertCalls {
+    /** The names of the inert functions. The optional quote also finds an instruction in inline assembly. */
     private static final Pattern INERT = Pattern.compile(
             "^\"?(smp_[rw]?mb|dsb|isb|membar|copy_page|flush_dcache_page|page_kasan_tag_reset|page_table_check_\\w+"
                     + "|__sync_icache_dcache|__sync_cache_and_tags|mte_sync_tags)\\b");
@@ -30,20 +35,32 @@ final class InertCalls {
      * @param later those that are called after it
      */
     private record Site(List<String> words, int depth, Set<String> earlier, Set<String> later) {
+        /**
+         * Whether a statement of the patched file is this one, unmoved: the same tokens at the same depth, and no other
+         * call has changed from one side of it to the other.
+         */
         boolean isKeptAs(Site patched) {
             return words.equals(patched.words)
                     && depth == patched.depth
-                    && patched.later.stream().noneMatch(name -> earlier.contains(name) && !later.contains(name))
-                    && patched.earlier.stream().noneMatch(name -> later.contains(name) && !earlier.contains(name));
-        }
+                            && patched.later.stream().noneMatch(this::isOnlyCalledEarlier)
+                            && patched.earlier.stream().noneMatch(this::isOnlyCalledLater);
+                    }
+
+                    private boolean isOnlyCalledEarlier(String function) {
+                        return earlier.contains(function) && !later.contains(function);
+                    }
+
+                    private boolean isOnlyCalledLater(String function) {
+                        return later.contains(function) && !earlier.contains(function);
+                    }
     }
 
     private InertCalls() {}
 
     /** The inert calls and weaker flushes among the words of some code. */
     static List<String> among(List<String> words) {
-        List<String> names = matches(INERT, words);
-        names.addAll(matches(WEAKER_FLUSH, words));
+        List<String> names = findNames(INERT, words);
+        names.addAll(findNames(WEAKER_FLUSH, words));
         return names;
     }
 
@@ -52,15 +69,16 @@ final class InertCalls {
      * harm of either.
      */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
-        List<String> names = matches(INERT, code(before));
-        matches(INERT, code(after)).forEach(names::remove);
-        List<String> flushes = matches(WEAKER_FLUSH, code(after));
-        matches(WEAKER_FLUSH, code(before)).forEach(flushes::remove);
+        // Each occurrence on one side cancels one on the other, which leaves the removed calls and the added flushes.
+        List<String> names = findNames(INERT, tokensOfCode(before));
+        findNames(INERT, tokensOfCode(after)).forEach(names::remove);
+        List<String> flushes = findNames(WEAKER_FLUSH, tokensOfCode(after));
+        findNames(WEAKER_FLUSH, tokensOfCode(before)).forEach(flushes::remove);
         names.addAll(flushes);
-        List<Site> present = sitesIn(after);
+        List<Site> patchedSites = sitesIn(after);
         for (Site old : sitesIn(before)) {
-            if (present.stream().noneMatch(old::isKeptAs)) {
-                names.addAll(matches(INERT, old.words()));
+            if (patchedSites.stream().noneMatch(old::isKeptAs)) {
+                names.addAll(findNames(INERT, old.words()));
             }
         }
         return names;
@@ -72,7 +90,7 @@ final class InertCalls {
             List<Unit> body = function.body();
             for (int index = 0; index < body.size(); index++) {
                 Unit unit = body.get(index);
-                if (!matches(INERT, unit.words()).isEmpty()) {
+                if (!findNames(INERT, unit.words()).isEmpty()) {
                     Set<String> earlier = calledIn(body.subList(0, index));
                     Set<String> later = calledIn(body.subList(index + 1, body.size()));
                     sites.add(new Site(unit.words(), unit.depth(), earlier, later));
@@ -96,14 +114,14 @@ final class InertCalls {
         return names;
     }
 
-    private static List<String> code(SourceFile file) {
+    private static List<String> tokensOfCode(SourceFile file) {
         return file.units().stream()
                 .filter(unit -> unit.is(Unit.Kind.STATEMENT, Unit.Kind.CONTROL, Unit.Kind.DEFINITION))
                 .flatMap(unit -> unit.words().stream())
                 .toList();
     }
 
-    private static List<String> matches(Pattern pattern, List<String> words) {
+    private static List<String> findNames(Pattern pattern, List<String> words) {
         List<String> names = new ArrayList<>();
         for (String word : words) {
             Matcher matcher = pattern.matcher(word);

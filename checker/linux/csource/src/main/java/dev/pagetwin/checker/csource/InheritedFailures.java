@@ -18,19 +18,25 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * Tells the failures of a patch from those of its base, by running the same steps on the base. Two bugs can break the
- * same property, so the name of a failure excuses nothing.
+ * Decides whether a failure of patched C code is the patch's fault, or is inherited from the <em>base</em>, which is
+ * the same code without the patch.
+ *
+ * <p>{@link #setsAside} runs the failing steps on the base. If the base fails in the same way or earlier, the failure
+ * is <em>set aside</em>: it is remembered for the report, but does not count against the patch. The steps are run for
+ * every failure, because two different bugs can break the same property.
  */
 public final class InheritedFailures {
+    /** The name of the property that a leak breaks. */
     private static final String LEAK = "NoLeakedTagStorage";
 
     private final SourceDesign base;
-    private final Set<String> ofBase = new ConcurrentSkipListSet<>();
+    /** The names of the failures that the base was seen to have. */
+    private final Set<String> baseFailures = new ConcurrentSkipListSet<>();
 
-    /** The failures of the patched code at steps that the base does not live to see. */
-    private final Set<String> behindBase = new ConcurrentSkipListSet<>();
+    /** The names of failures of the patched code in runs where the base fails at an earlier step. */
+    private final Set<String> maskedByBase = new ConcurrentSkipListSet<>();
 
-    private volatile boolean leaks;
+    private volatile boolean baseLeaks;
 
     InheritedFailures(SourceDesign base) {
         this.base = base;
@@ -38,20 +44,21 @@ public final class InheritedFailures {
 
     /** Whether the base fails these steps too. If so, the failure is remembered. Any thread may ask. */
     public boolean setsAside(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
-        Divergence old = Run.of(bounds, base, compare, ops).divergence();
-        if (old != null
-                && isLeak(old)
-                && !isSame(old, failure)
+        Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
+        if (baseFailure != null
+                && isLeak(baseFailure)
+                && !isSame(baseFailure, failure)
                 && !failure.broken().equals(List.of(LEAK))) {
             // A leak changes nothing that a program reads, so it must not excuse what goes wrong beside it or later.
-            old = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
+            baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
         }
-        if (old != null && old.step() < failure.step()) {
-            behindBase.add(nameOf(failure));
-            remember(old);
+        if (baseFailure != null && baseFailure.step() < failure.step()) {
+            maskedByBase.add(nameOf(failure));
+            remember(baseFailure);
             return true;
         }
-        if (old != null && isSame(old, failure) || losesRaceAtOtherMoment(bounds, compare, ops, failure)) {
+        boolean failsAlike = baseFailure != null && isSame(baseFailure, failure);
+        if (failsAlike || baseLosesSameRace(bounds, compare, ops, failure)) {
             remember(failure);
             return true;
         }
@@ -59,17 +66,17 @@ public final class InheritedFailures {
     }
 
     private void remember(Divergence failure) {
-        ofBase.add(nameOf(failure));
+        baseFailures.add(nameOf(failure));
         if (isLeak(failure)) {
-            leaks = true;
+            baseLeaks = true;
         }
     }
 
     /** Whether the patched code fails at the base's step, and breaks nothing more there. */
-    private static boolean isSame(Divergence old, Divergence failure) {
-        return old.step() == failure.step()
-                && isCrash(old) == isCrash(failure)
-                && old.broken().containsAll(failure.broken());
+    private static boolean isSame(Divergence baseFailure, Divergence failure) {
+        return baseFailure.step() == failure.step()
+                && isCrash(baseFailure) == isCrash(failure)
+                && baseFailure.broken().containsAll(failure.broken());
     }
 
     private static boolean isCrash(Divergence failure) {
@@ -87,9 +94,12 @@ public final class InheritedFailures {
     }
 
     /**
-     * A patch that adds or removes accesses renumbers the moments of a race, so the base gets a sweep of the last step.
+     * Whether the last step has a race that makes the base fail in the same way, if it is timed differently.
+     *
+     * <p>A race is timed by counting the accesses to PTEs, so a patch that adds or removes accesses shifts the count.
+     * This method therefore tries the base's last step with the race at each possible moment.
      */
-    private boolean losesRaceAtOtherMoment(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
+    private boolean baseLosesSameRace(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
         Op last = ops.get(ops.size() - 1);
         PteRace race = Raced.accessDuring(last);
         if (race == null) {
@@ -108,24 +118,24 @@ public final class InheritedFailures {
             return false;
         }
         steps.add(worst);
-        Divergence old = Run.of(bounds, base, compare, steps).divergence();
-        return old != null && nameOf(old).equals(nameOf(failure));
+        Divergence baseFailure = Run.of(bounds, base, compare, steps).divergence();
+        return baseFailure != null && nameOf(baseFailure).equals(nameOf(failure));
     }
 
     /** The failures that were set aside, such as {@code breaks NoLeakedTagStorage}, in alphabetical order. */
     public List<String> names() {
-        return List.copyOf(ofBase);
+        return List.copyOf(baseFailures);
     }
 
     /** Whether a leak was set aside. It has ended its run, which might have met a bug of the patch later. */
     public boolean hasLeak() {
-        return leaks;
+        return baseLeaks;
     }
 
     /** The failures that only the patched code was seen to have, but in steps in which the base fails earlier. */
     public List<String> undecided() {
-        return behindBase.stream()
-                .filter(name -> !ofBase.contains(name))
+        return maskedByBase.stream()
+                .filter(name -> !baseFailures.contains(name))
                 .map(name -> "the patched code " + name + " in steps in which the base fails earlier")
                 .toList();
     }

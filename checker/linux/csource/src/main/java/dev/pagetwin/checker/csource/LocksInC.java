@@ -7,15 +7,19 @@ import dev.pagetwin.checker.model.guard.LockRules.Taken;
 import java.util.function.IntFunction;
 
 /**
- * Applies the {@link LockRules} to the C code in one sandbox. A lock is its address. {@code pt/locks.h} has the C side.
+ * Checks how the C code in one sandbox uses its locks, by applying the {@link LockRules}.
+ *
+ * <p>The lock stubs in {@code pt/locks.h} call into this class. A lock is identified by its address. A <em>place</em>
+ * is the address of a C string that names the lock and the source line, for error messages. A <em>lock order</em>
+ * records that one lock was taken while another was held, as in lockdep.
  */
 final class LocksInC {
-    /** The bits of the argument {@code how}. */
+    /** The bits of the argument {@code how} of {@link #lock}: a read lock, and a trylock. */
     private static final int SHARED = 1;
 
     private static final int TRY = 2;
 
-    /** The address of the empty text, which stands for the place of an order that was loaded. */
+    /** The place of a lock order that was loaded from a snapshot, which does not keep places. */
     private static final int NO_PLACE = 0;
 
     private final IntFunction<String> strings;

@@ -10,12 +10,17 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Collects all that keeps the user's files from building with our stubs, so that one refusal names it all. */
+/**
+ * Collects everything that keeps the user's C files from building against pagetwin's stub headers, so that one error
+ * message can list it all. {@link SourceCompiler} feeds it the output of clang and of the linker.
+ */
 final class MissingNames {
+    /** An error about an unknown type or identifier. The group is that name. */
     private static final Pattern NAMED = Pattern.compile("error: (?:unknown type name|use of undeclared identifier"
             + "|[^']*(?:incomplete|never completed)[^']*|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
     private static final Pattern UNDECLARED = Pattern.compile("error: use of undeclared identifier '(\\w+)'");
     private static final Pattern MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
+    /** A warning about an undeclared function. The groups are {@code FILE:LINE} and the function's name. */
     private static final Pattern IMPLICIT =
             Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
 
@@ -25,7 +30,12 @@ final class MissingNames {
     /** The lines about what no header can supply. */
     private final Set<String> others = new LinkedHashSet<>();
 
-    /** @param where such as {@code mteswap.c:57: }, or empty */
+    /**
+     * Records a missing name.
+     *
+     * @param where the location, such as {@code mteswap.c:57: }, or empty
+     * @param verb what the code does with the name: "calls" or "uses"
+     */
     void add(String name, String where, String verb) {
         names.putIfAbsent(
                 name, where + verb + " " + name + ", which neither pagetwin's stubs nor the given files define");
@@ -35,7 +45,10 @@ final class MissingNames {
         others.add(line);
     }
 
-    /** Takes and returns the undeclared identifiers with which a declaration in the file's text begins. */
+    /**
+     * Records and returns the undeclared identifiers that are really types: those with which a declaration in
+     * {@code text} begins, as {@code foo_t} does in {@code foo_t *x}.
+     */
     Set<String> addTypes(List<String> diagnostics, String text) {
         Set<String> types = new LinkedHashSet<>();
         for (String line : diagnostics) {
@@ -53,9 +66,10 @@ final class MissingNames {
     }
 
     /**
-     * Takes the names from the compiler's errors and warnings.
+     * Records the missing names that the compiler's errors and warnings mention.
      *
-     * @param file the user's file. The tree's headers have many calls in functions that nothing uses
+     * @param file the user's file. Undeclared calls count only there, since the tree's headers have many in unused
+     *     functions
      * @param defined the functions that the linker will find
      */
     void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
@@ -79,6 +93,7 @@ final class MissingNames {
         return names.isEmpty() && others.isEmpty();
     }
 
+    /** Returns the exception that lists all that was collected, as a limit of pagetwin. */
     SourceException refusal() {
         List<String> lines = new ArrayList<>(names.values());
         lines.addAll(others);

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Copies of the files that a patch changes or adds. */
+/**
+ * Writes the patched versions of a kernel tree's files to a separate directory, and compares them with the originals.
+ * The tree itself is never modified.
+ */
 final class PatchedSources {
     private final Path tree;
     private final Path copies;
@@ -34,8 +37,12 @@ final class PatchedSources {
     }
 
     /**
-     * A source file whose code the patch changes: its name in the tree, its patched copy, its new or changed functions,
-     * the words of each basic block before the patch, and both versions.
+     * A source file whose code the patch changes.
+     *
+     * @param name its path within the tree
+     * @param copy its patched copy
+     * @param functions the functions that are new or changed, or that use a changed macro
+     * @param oldBlocks the tokens of each basic block before the patch
      */
     record Change(
             String name,
@@ -89,18 +96,21 @@ final class PatchedSources {
         return Files.exists(copy) ? copy : file;
     }
 
-    /** The headers that the patch adds, and the files it adds in the same directories as these. */
+    /**
+     * Returns the files that the patch adds and that must be compiled with {@code files}: all new headers, and the new
+     * C files in the directory of one of {@code files}.
+     */
     List<Path> addedFiles(List<Path> files) {
         return names.stream()
                 .filter(name -> !Files.exists(tree.resolve(name)))
                 .map(copies::resolve)
                 .filter(path -> !files.contains(path))
-                .filter(path -> path.toString().endsWith(".h")
-                        || path.toString().endsWith(".c")
-                                && files.stream()
-                                        .anyMatch(file -> applied(file)
-                                                .resolveSibling(".")
-                                                .equals(path.resolveSibling("."))))
+                .filter(path -> path.toString().endsWith(".h") || isCFileBeside(path, files))
                 .toList();
     }
+private boolean isCFileBeside(Path path, List<Path> files) {
+    Path directory = path.resolveSibling(".");
+    return path.toString().endsWith(".c")
+            && files.stream().anyMatch(file -> applied(file).resolveSibling(".").equals(directory));
+}
 }

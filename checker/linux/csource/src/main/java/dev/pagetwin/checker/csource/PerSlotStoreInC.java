@@ -21,16 +21,19 @@ import java.util.Random;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A C tag store whose snapshot is just the saved tags of each swap slot, which allows symmetry reduction. Loading a
- * snapshot resets the C code and saves each slot's tags again.
+ * A tag store in C whose snapshot is just the saved tags of each swap slot, instead of the whole C heap.
+ *
+ * <p>Such a snapshot allows symmetry reduction, by which a search treats states as equal if they differ only in the
+ * numbering of slots. Loading a snapshot resets the C code and saves each slot's tags again.
  *
  * <p>This is sound only if the saved tags determine all of the C state. {@link #fits} tests that beforehand, and every
  * snapshot verifies it.
  */
 final class PerSlotStoreInC extends StoreInC {
-    private static final int STEPS = 300;
+    private static final int TRIAL_STEPS = 300;
 
-    private long @Nullable [] packed;
+    /** The snapshot of the current state, or null if the state has changed since the last one. */
+    private long @Nullable [] cachedSnapshot;
 
     PerSlotStoreInC(SourceCompiler code) {
         super(code);
@@ -42,7 +45,7 @@ final class PerSlotStoreInC extends StoreInC {
         PerSlotStoreInC store = new PerSlotStoreInC(code);
         Twin twin = new Twin(bounds, Reference.boot(bounds, store, Paths.REFERENCE), Compare.STATE, Observer.NONE);
         Random random = new Random(1);
-        for (int i = 0; i < STEPS; i++) {
+        for (int i = 0; i < TRIAL_STEPS; i++) {
             List<Op> enabled = Ops.enabled(twin.machine());
             Divergence divergence = twin.step(enabled.get(random.nextInt(enabled.size())));
             if (divergence != null) {
@@ -57,7 +60,7 @@ final class PerSlotStoreInC extends StoreInC {
 
     @Override
     void changed() {
-        packed = null;
+        cachedSnapshot = null;
     }
 
     private List<byte @Nullable []> allSavedTags() {
@@ -68,66 +71,71 @@ final class PerSlotStoreInC extends StoreInC {
         return savedTags;
     }
 
+    /** Whether the C state can be rebuilt from the saved tags alone. Leaves the state as it was. */
     private boolean hasOnlySavedTags() {
-        long[] kept = calls().state();
+        long[] actualState = calls().state();
         try {
             calls().load(allSavedTags());
-            return Arrays.equals(kept, calls().state());
+            return Arrays.equals(actualState, calls().state());
         } catch (Trap savingAgainFails) {
             return false;
         } finally {
-            calls().load(kept);
+            calls().load(actualState);
         }
     }
 
     /** @throws Unsupported if the C code has state besides each slot's saved tags */
     @Override
     public long[] save() {
-        long[] words = packed;
+        long[] words = cachedSnapshot;
         if (words == null) {
             if (!hasOnlySavedTags()) {
                 throw new Unsupported("the C code has state besides each slot's saved tags; use --symmetry off");
             }
             words = pack(allSavedTags());
-            packed = words;
+            cachedSnapshot = words;
         }
         return words;
     }
 
-    /** Packs each slot number and its saved tags into words. */
+    private int wordsPerSlot() {
+        return (env().geometry().tagBytes() + Long.BYTES - 1) / Long.BYTES;
+    }
+
+    /** For each slot with saved tags, writes its number and then its tags, eight bytes to a word. */
     private long[] pack(List<byte @Nullable []> savedTags) {
-        int words = env().geometry().tagBytes() + 7 >> 3;
+        int words = wordsPerSlot();
         long[] out = new long[savedTags.size() * (1 + words)];
-        int at = 0;
+        int position = 0;
         for (int slot = 0; slot < savedTags.size(); slot++) {
             byte[] tags = savedTags.get(slot);
             if (tags != null) {
-                out[at++] = slot;
+                out[position++] = slot;
                 for (int i = 0; i < tags.length; i++) {
-                    out[at + (i >> 3)] |= (tags[i] & 0xffL) << 8 * (i & 7);
+                    out[position + i / Long.BYTES] |= (tags[i] & 0xffL) << (Byte.SIZE * (i % Long.BYTES));
                 }
-                at += words;
+                position += words;
             }
         }
-        return Arrays.copyOf(out, at);
+        return Arrays.copyOf(out, position);
     }
 
     @Override
     public void load(long[] saved) {
-        int words = env().geometry().tagBytes() + 7 >> 3;
+        int words = wordsPerSlot();
         List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             savedTags.add(null);
         }
-        for (int at = 0; at < saved.length; at += 1 + words) {
+        for (int position = 0; position < saved.length; position += 1 + words) {
             byte[] tags = new byte[env().geometry().tagBytes()];
             for (int i = 0; i < tags.length; i++) {
-                tags[i] = (byte) (saved[at + 1 + (i >> 3)] >>> 8 * (i & 7));
+                tags[i] = (byte) (saved[position + 1 + i / Long.BYTES] >>> (Byte.SIZE * (i % Long.BYTES)));
             }
-            savedTags.set((int) saved[at], tags);
+            savedTags.set((int) saved[position], tags);
         }
         calls().load(savedTags);
         forget();
-        packed = saved;
+        cachedSnapshot = saved;
     }
 }

@@ -8,7 +8,13 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The environment for compiling a kernel file on its own: stub headers and exported entry points. */
+/**
+ * The environment that lets one kind of kernel file compile and run without the rest of the kernel.
+ *
+ * <p>A shim has stub headers that replace the kernel's, and export wrappers ({@code exports.c}) through which Java
+ * calls the file's functions. Both are resources in the directory of the shim's name. {@link #of} picks the shim for a
+ * file by the functions that the file defines.
+ */
 enum Shim {
     /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */
     TAGS(
@@ -115,21 +121,32 @@ enum Shim {
         return directory;
     }
 
-    /** Compiler defines that tell the export wrappers which functions exist, and with which signatures. */
+    /**
+     * Returns the compiler defines that tell the export wrappers which functions exist, and in which variant.
+     *
+     * <ul>
+     *   <li>{@code HAS_name}: the function is defined.
+     *   <li>{@code RETURNS_name}: it returns a bool.
+     *   <li>{@code OLD_mte_sync_tags}: it also takes the old PTE.
+     *   <li>{@code SINGLE_mte_sync_tags}: it takes a PTE without a count.
+     * </ul>
+     *
+     * @param functions the signatures of the defined functions, by name
+     */
     static List<String> defines(Map<String, String> functions) {
         List<String> options = new ArrayList<>();
-        functions.forEach((name, head) -> {
+        functions.forEach((name, signature) -> {
             options.add("-DHAS_" + name);
             if (isSwapHook(name)) {
                 options.add("-DHAS_SWAP_HOOK");
             }
-            if (head.startsWith("bool ")) {
+            if (signature.startsWith("bool ")) {
                 options.add("-DRETURNS_" + name);
             }
-            if (name.equals("mte_sync_tags") && hasOldPteArgument(head)) {
+            if (name.equals("mte_sync_tags") && hasOldPteArgument(signature)) {
                 options.add("-DOLD_" + name);
             }
-            if (name.equals("mte_sync_tags") && EntryPoints.parameters(head).equals("pte_t")) {
+            if (name.equals("mte_sync_tags") && EntryPoints.parameters(signature).equals("pte_t")) {
                 options.add("-DSINGLE_" + name);
             }
         });
@@ -142,7 +159,7 @@ enum Shim {
     }
 
     /** Whether the signature also takes the old PTE. */
-    static boolean hasOldPteArgument(String head) {
-        return EntryPoints.parameters(head).equals("pte_t, pte_t");
+    static boolean hasOldPteArgument(String signature) {
+        return EntryPoints.parameters(signature).equals("pte_t, pte_t");
     }
 }

@@ -28,10 +28,21 @@ import run.endive.runtime.Memory;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * Compiles kernel files with one {@link Shim} to WebAssembly, without writing to the kernel tree.
+ * Compiles the kernel files of one {@link Shim} to a WebAssembly module, and creates sandboxes that run it. Nothing is
+ * written to the kernel tree.
  *
- * <p>If a whole file does not compile, only its entry points and their dependencies are kept. {@code kernel/mte.c}
- * needs this, because it also handles system registers and ptrace. The result says so.
+ * <ol>
+ *   <li>The constructor fills a build directory with the shim's files, the few real kernel headers that it needs, and
+ *       the user's own headers.
+ *   <li>Every other header that a file includes is redirected to the shim's stub header.
+ *   <li>Each file gets coverage probes, and is compiled. If it does not compile as a whole, only its entry points and
+ *       their dependencies are kept, and the result says so. {@code kernel/mte.c} needs this, because it also handles
+ *       system registers and ptrace.
+ *   <li>The objects are linked with the shim's. Any function that is still undefined must be one that Java implements.
+ * </ol>
+ *
+ * <p>If the stubs lack something, the build fails with one message that lists all {@link MissingNames}. Sizes of the
+ * model, such as the page size, are compiler defines, so there is one module for each list of defines.
  */
 final class SourceCompiler {
     private static final List<String> OPTIONS = List.of(
@@ -50,6 +61,7 @@ final class SourceCompiler {
     private static final List<String> CHECKS =
             List.of("-Werror=shift-count-overflow", "-fsanitize=null", "-fno-sanitize-recover=null");
 
+    /** The symbols that {@link WasmInstance} reads: the state of the line probes, and the bounds of the globals. */
     private static final List<String> EXPORTS = List.of(
             "--export=pt_steps",
             "--export=pt_line",
@@ -61,16 +73,19 @@ final class SourceCompiler {
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     /** The import that coverage probes call. */
-    private static final String CALLED = "pt_called";
+    private static final String COVERAGE_IMPORT = "pt_called";
 
     private final Clang clang;
     private final Shim shim;
     private final Path directory;
     private final SourceCoverage coverage;
-    private final Map<Path, CFile> files = new HashMap<>();
-    private final List<Path> order = new ArrayList<>();
+    private final Map<Path, CFile> parsedFiles = new HashMap<>();
+    /** The C files, in the order in which they were given. */
+    private final List<Path> cFiles = new ArrayList<>();
+    /** The compiled module for each list of defines. */
     private final Map<List<String>, WasmModule> modules = new ConcurrentHashMap<>();
-    private final ThreadLocal<@Nullable BitSet> traced = new ThreadLocal<>();
+    /** The set in which this thread's new sandboxes record the lines that they run. See {@link #trace}. */
+    private final ThreadLocal<@Nullable BitSet> lineTraceOfThread = new ThreadLocal<>();
 
     /** The headers from the tree and from the user. */
     private final List<CFile> headers = new ArrayList<>();
@@ -79,12 +94,12 @@ final class SourceCompiler {
     private final Map<Path, String> compiledTexts = new HashMap<>();
 
     /** The error from compiling a whole file, if only some of its functions were kept. */
-    private @Nullable SourceException whole;
+    private @Nullable SourceException wholeFileError;
 
     private boolean triesLocks;
 
-    /** Shared by all model configurations. */
-    private LineProbes lines = new LineProbes();
+    /** The line probes of the last compilation. Their numbers are the same for all modules. */
+    private LineProbes lineProbes = new LineProbes();
 
     /**
      * Prepares to compile.
@@ -114,16 +129,16 @@ final class SourceCompiler {
             if (file.toString().endsWith(".h")) {
                 headerNames.put(file, file.toString());
             } else {
-                order.add(file);
-                files.put(file, new CFile(CFile.textOf(file)));
+                cFiles.add(file);
+                parsedFiles.put(file, new CFile(CFile.textOf(file)));
             }
         }
         String shimDirectory = shim.name().toLowerCase(Locale.ROOT);
         for (String name : shim.sources()) {
-            unpack(shimDirectory, name, directory);
+            copyResource(shimDirectory, name, directory);
         }
-        unpack(shimDirectory, "kernel.h", directory);
-        unpack("common", "locks.h", directory);
+        copyResource(shimDirectory, "kernel.h", directory);
+        copyResource("common", "locks.h", directory);
         for (String header : shim.headers()) {
             Path from = trees.stream()
                     .map(tree -> tree.resolve(header))
@@ -133,28 +148,30 @@ final class SourceCompiler {
                             + " from its kernel tree; name the tree with --tree"));
             headerNames.put(from, header);
         }
-        List<Path> compiled = new ArrayList<>(order);
+        List<Path> compiled = new ArrayList<>(cFiles);
         compiled.addAll(headerNames.keySet());
         coverage.addAll(compiled);
         for (Map.Entry<Path, String> header : headerNames.entrySet()) {
-            take(header.getKey(), header.getValue(), directory, coverage);
+            copyHeader(header.getKey(), header.getValue(), directory, coverage);
             headers.add(new CFile(CFile.textOf(header.getKey())));
         }
         for (Path include : includes) {
             triesLocks |= CFile.textOf(include).contains("_trylock");
             coverage.builtWith("the names from " + include.getFileName() + " are yours, not the kernel's");
         }
-        headers.addAll(include(includes, headers, directory));
+        headers.addAll(writeUserIncludes(includes, headers, directory));
     }
 
     /**
-     * Lets the stub header include the user's headers: before those of the tree if they need one of its names, and else
-     * after them, so that it can use theirs.
+     * Writes the two files through which the stub header includes the user's headers, and returns those headers parsed.
+     *
+     * <p>A user's header that defines a name which the tree's headers need is included before them. Any other is
+     * included after them, so that it can use their names.
      */
-    private static List<CFile> include(List<Path> includes, List<CFile> ofTree, Path directory) throws IOException {
+    private static List<CFile> writeUserIncludes(List<Path> includes, List<CFile> treeHeaders, Path directory) throws IOException {
         Set<String> needed = new HashSet<>();
-        ofTree.forEach(header -> needed.addAll(header.words()));
-        ofTree.forEach(header -> needed.removeAll(header.declaredNames()));
+        treeHeaders.forEach(header -> needed.addAll(header.words()));
+        treeHeaders.forEach(header -> needed.removeAll(header.declaredNames()));
         StringBuilder early = new StringBuilder();
         StringBuilder late = new StringBuilder();
         List<CFile> parsed = new ArrayList<>();
@@ -172,14 +189,14 @@ final class SourceCompiler {
         return parsed;
     }
 
-    private static void unpack(String from, String name, Path directory) throws IOException {
+    private static void copyResource(String from, String name, Path directory) throws IOException {
         try (InputStream in = SourceCompiler.class.getResourceAsStream("/" + from + "/" + name)) {
             Files.write(directory.resolve("pt").resolve(name), in == null ? new byte[0] : in.readAllBytes());
         }
     }
 
     /** Copies a header to its place on the include path. */
-    private static void take(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
+    private static void copyHeader(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
         Path to = directory.resolve(name.replaceFirst("^.*include/|^.*/", ""));
         Files.createDirectories(to.resolveSibling("."));
         Files.writeString(to, coverage.instrument(header, CFile.textOf(header)));
@@ -197,7 +214,7 @@ final class SourceCompiler {
     /** Maps the names of all defined functions to their signatures. */
     Map<String, String> functions() {
         Map<String, String> functions = new HashMap<>();
-        files.values().forEach(file -> functions.putAll(file.functions()));
+        parsedFiles.values().forEach(file -> functions.putAll(file.functions()));
         return functions;
     }
 
@@ -218,40 +235,42 @@ final class SourceCompiler {
     WasmInstance sandbox(
             List<String> defines,
             int pages,
-            Map<String, WasmInstance.ImportHandler> answers,
+            Map<String, WasmInstance.ImportHandler> importHandlers,
             Function<MemoryLimits, Memory> memory) {
-        WasmInstance[] self = new WasmInstance[1];
-        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(answers);
-        handlers.put(CALLED, arguments -> {
-            if (self[0].isInspecting()) {
+        // The handler needs the sandbox, which can only be created after its handlers.
+        WasmInstance[] created = new WasmInstance[1];
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(importHandlers);
+        handlers.put(COVERAGE_IMPORT, arguments -> {
+            // The result tells the probe whether it was counted. If so, it does not call again.
+            if (created[0].isInspecting()) {
                 return 0;
             }
             coverage.hit((int) arguments[0]);
             return 1;
         });
         WasmInstance sandbox = new WasmInstance(code(defines), pages, handlers, memory);
-        self[0] = sandbox;
-        sandbox.trace(traced.get());
+        created[0] = sandbox;
+        sandbox.trace(lineTraceOfThread.get());
         return sandbox;
     }
 
     /** Makes this thread's new sandboxes record executed lines; null turns that off. */
     void trace(@Nullable BitSet to) {
         if (to == null) {
-            traced.remove();
+            lineTraceOfThread.remove();
         } else {
-            traced.set(to);
+            lineTraceOfThread.set(to);
         }
     }
 
     /** The location and source text for a line probe number. */
     String line(int number) {
-        String place = lines.place(number);
+        String place = lineProbes.place(number);
         int colon = place.lastIndexOf(':');
-        return order.stream()
+        return cFiles.stream()
                 .filter(file -> place.startsWith(file.getFileName() + ":"))
                 .findFirst()
-                .map(file -> place + "  " + part(file).line(Integer.parseInt(place.substring(colon + 1))))
+                .map(file -> place + "  " + parsed(file).line(Integer.parseInt(place.substring(colon + 1))))
                 .orElse(place);
     }
 
@@ -269,10 +288,10 @@ final class SourceCompiler {
         options.addAll(shim.options());
         options.addAll(defines);
         options.add("-I" + directory);
-        lines = new LineProbes();
+        lineProbes = new LineProbes();
         List<Path> objects = new ArrayList<>();
-        SourceException limit = null;
-        for (Path file : order) {
+        SourceException stubLimit = null;
+        for (Path file : cFiles) {
             Path object = directory.resolve(objects.size() + ".o");
             try {
                 compile(file, options, object);
@@ -280,18 +299,18 @@ final class SourceCompiler {
                 if (!e.isLimit()) {
                     throw e;
                 }
-                limit = e;
+                stubLimit = e;
             }
             objects.add(object);
         }
-        if (limit != null) {
-            throw refusal(limit, options);
+        if (stubLimit != null) {
+            throw listMissingNames(stubLimit, options);
         }
-        Files.writeString(directory.resolve("pt/lines.c"), lines.counter(coverage.size()));
+        Files.writeString(directory.resolve("pt/lines.c"), lineProbes.counter(coverage.size()));
         options.addAll(Shim.defines(functions()));
-        List<String> own = new ArrayList<>(shim.sources());
-        own.add("lines.c");
-        for (String name : own) {
+        List<String> supportFiles = new ArrayList<>(shim.sources());
+        supportFiles.add("lines.c");
+        for (String name : supportFiles) {
             Path object = directory.resolve(name + ".o");
             clang.compile(directory.resolve("pt").resolve(name), options, null, object);
             objects.add(object);
@@ -316,7 +335,7 @@ final class SourceCompiler {
             }
             linkToFindMore(objects, options, module, missing);
         }
-        WasmModule code = new WasmModule(Files.readAllBytes(module), lines);
+        WasmModule code = new WasmModule(Files.readAllBytes(module), lineProbes);
         addUnknownImports(code, missing);
         if (!missing.isEmpty()) {
             throw missing.refusal();
@@ -325,7 +344,8 @@ final class SourceCompiler {
     }
 
     /**
-     * The linker stops at a wrong signature, and then at undefined variables. The module that this leaves never runs.
+     * Links again while ignoring errors, to find further missing names. The linker stops at a wrong signature, and then
+     * at undefined variables, so each retry allows one more kind of error. The resulting module is never run.
      */
     private void linkToFindMore(List<Path> objects, List<String> options, Path module, MissingNames missing)
             throws SourceException {
@@ -340,9 +360,10 @@ final class SourceCompiler {
         }
     }
 
+    /** Starts a list of problems with the entry points whose parameters pagetwin cannot supply. */
     private MissingNames unknownSignatures() {
         MissingNames missing = new MissingNames();
-        EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(where(name) + line));
+        EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(locationOf(name) + line));
         return missing;
     }
 
@@ -352,33 +373,38 @@ final class SourceCompiler {
             Matcher mismatch = MISMATCH.matcher(line);
             if (undefined.find()) {
                 String name = String.valueOf(undefined.group(1));
-                missing.add(name, where(name), "uses");
+                missing.add(name, locationOf(name), "uses");
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
                 if (!EntryPoints.unknownSignatures(functions()).containsKey(name)) {
-                    missing.addOther(where(name) + name + " has one signature here, and another in pagetwin's stubs "
+                    missing.addOther(locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
                             + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
             }
         }
     }
 
-    /** Names all that the files lack. Nothing can be linked, so the declarations tell what the linker would miss. */
-    private SourceException refusal(SourceException first, List<String> options) throws IOException {
-        List<CFile> allFiles = new ArrayList<>(files.values());
+    /**
+     * Builds the error for files that do not compile because of gaps in the stubs. Nothing can be linked, so the names
+     * that the linker would miss are found by comparing declarations with definitions.
+     *
+     * @param first the compiler's error, which is returned if no missing name is found
+     */
+    private SourceException listMissingNames(SourceException first, List<String> options) throws IOException {
+        List<CFile> allFiles = new ArrayList<>(parsedFiles.values());
         allFiles.addAll(headers);
         Set<String> defined = new HashSet<>();
         for (String name : shim.sources()) {
             defined.addAll(new CFile(CFile.textOf(directory.resolve("pt").resolve(name))).definedNames());
         }
-        defined.addAll(new CFile(stubs()).words());
+        defined.addAll(new CFile(stubHeaderText()).words());
         Set<String> declared = new HashSet<>();
         for (CFile file : allFiles) {
             defined.addAll(file.definedNames());
             declared.addAll(file.declaredNames());
         }
         MissingNames missing = unknownSignatures();
-        for (Path file : order) {
+        for (Path file : cFiles) {
             String text = compiledTexts.getOrDefault(file, "");
             Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
             List<String> arguments = argumentsFor(file, options);
@@ -393,14 +419,14 @@ final class SourceCompiler {
             missing.addDiagnostics(diagnostics, file.toString(), defined);
             for (String word : new CFile(text).wordsOfCode()) {
                 if (declared.contains(word) && !defined.contains(word)) {
-                    missing.add(word, where(word), "uses");
+                    missing.add(word, locationOf(word), "uses");
                 }
             }
         }
         return missing.isEmpty() ? first : missing.refusal();
     }
 
-    private String stubs() throws IOException {
+    private String stubHeaderText() throws IOException {
         return CFile.textOf(directory.resolve("pt/kernel.h")) + CFile.textOf(directory.resolve("pt/locks.h"));
     }
 
@@ -411,28 +437,29 @@ final class SourceCompiler {
         return arguments;
     }
 
+    /** Compiles a whole file or, if that fails, only its functions that are called from outside. */
     private void compile(Path file, List<String> options, Path object) throws SourceException, IOException {
         List<String> arguments = argumentsFor(file, options);
         String source = CFile.textOf(file);
-        while (forward(file, options)) {
+        while (redirectMissingHeaders(file, options)) {
             // A header may include further missing headers.
         }
         if (modules.isEmpty() && !coverage.definitions().isEmpty()) {
             coverage.definitions().preprocessed(clang.preprocess(file, arguments, directory));
         }
         try {
-            compileAll(file, source, arguments, object);
+            compileText(file, source, arguments, object);
         } catch (SourceException failure) {
-            SourceException e = StubLimits.classify(failure, file.toString(), source, stubs());
+            SourceException e = StubLimits.classify(failure, file.toString(), source, stubHeaderText());
             Set<String> called = calledFromOutside(file);
             if (called.isEmpty()) {
                 throw e;
             }
-            whole = e;
+            wholeFileError = e;
             try {
-                compileAll(file, part(file).only(called), arguments, object);
-            } catch (SourceException part) {
-                throw e.isLimit() ? StubLimits.classify(part, file.toString(), source, stubs()) : e;
+                compileText(file, parsed(file).only(called), arguments, object);
+            } catch (SourceException excerptFailure) {
+                throw e.isLimit() ? StubLimits.classify(excerptFailure, file.toString(), source, stubHeaderText()) : e;
             }
             coverage.builtWith(file.getFileName() + " does not compile as a whole, so only its hooks were built");
         }
@@ -442,32 +469,34 @@ final class SourceCompiler {
     private Set<String> calledFromOutside(Path file) {
         Set<String> outside = new HashSet<>(shim.roles());
         headers.forEach(header -> outside.addAll(header.wordsOfCode()));
-        order.stream()
+        cFiles.stream()
                 .filter(other -> !other.equals(file))
-                .forEach(other -> outside.addAll(part(other).wordsOfCode()));
+                .forEach(other -> outside.addAll(parsed(other).wordsOfCode()));
         Map<String, String> allFunctions = functions();
-        Set<String> called = new HashSet<>(part(file).functions().keySet());
+        Set<String> called = new HashSet<>(parsed(file).functions().keySet());
         called.removeIf(name -> !outside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
         return called;
     }
 
-    private void compileAll(Path file, String source, List<String> options, Path object)
+    /** Adds coverage probes to {@code source}, which is the text of {@code file} or an excerpt, and compiles it. */
+    private void compileText(Path file, String source, List<String> options, Path object)
             throws SourceException, IOException {
         compiledTexts.put(file, source);
         Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, source));
         if (shim != Shim.ADI) {
-            clang.compile(probed, file, options, lines, object);
+            clang.compile(probed, file, options, lineProbes, object);
             return;
         }
+        // SPARC's inline assembly is replaced with calls in the LLVM IR.
         Path text = directory.resolve("text.ll");
         clang.translate(probed, options, text);
         Files.writeString(text, AsmCalls.of(CFile.textOf(text)));
         clang.compile(
-                text, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lines, object);
+                text, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lineProbes, object);
     }
 
-    private CFile part(Path file) {
-        CFile part = files.get(file);
+    private CFile parsed(Path file) {
+        CFile part = parsedFiles.get(file);
         if (part == null) {
             throw new IllegalArgumentException(file + " is not one of the files");
         }
@@ -475,46 +504,47 @@ final class SourceCompiler {
     }
 
     /** Redirects each missing header to the stub header. Returns whether any was missing. */
-    private boolean forward(Path file, List<String> options) throws SourceException, IOException {
+    private boolean redirectMissingHeaders(Path file, List<String> options) throws SourceException, IOException {
         boolean addedHeader = false;
         for (String header : clang.missing(file, options, directory)) {
-            Path forward = directory.resolve(header).normalize();
-            if (forward.startsWith(directory) && !Files.exists(forward)) {
-                Files.createDirectories(forward.resolveSibling("."));
-                Files.writeString(forward, "#include <pt/kernel.h>\n");
+            Path redirect = directory.resolve(header).normalize();
+            if (redirect.startsWith(directory) && !Files.exists(redirect)) {
+                Files.createDirectories(redirect.resolveSibling("."));
+                Files.writeString(redirect, "#include <pt/kernel.h>\n");
                 addedHeader = true;
             }
         }
         return addedHeader;
     }
 
+    /** Reports each function that the module imports but Java does not implement. */
     private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
         for (String name : code.calls()) {
-            if (!shim.known().contains(name) && !name.equals(CALLED)) {
-                SourceException left = whole;
-                if (left != null && functions().containsKey(name)) {
-                    throw left;
+            if (!shim.known().contains(name) && !name.equals(COVERAGE_IMPORT)) {
+                SourceException compileError = wholeFileError;
+                if (compileError != null && functions().containsKey(name)) {
+                    throw compileError;
                 }
                 String hook = EntryPoints.FALLBACKS.get(name);
-                if (hook != null && where(name).isEmpty()) {
-                    throw new SourceException(order.get(0) + ": a tag store must define " + hook + " or " + name);
+                if (hook != null && locationOf(name).isEmpty()) {
+                    throw new SourceException(cFiles.get(0) + ": a tag store must define " + hook + " or " + name);
                 }
                 if (name.startsWith(AsmCalls.PREFIX)) {
-                    missing.addOther(order.get(0) + ": has assembly that is not modelled: "
+                    missing.addOther(cFiles.get(0) + ": has assembly that is not modelled: "
                             + name.substring(AsmCalls.PREFIX.length()));
                 } else {
-                    missing.add(name, where(name), "calls");
+                    missing.add(name, locationOf(name), "calls");
                 }
             }
         }
     }
 
     /** The first line with a name, such as {@code mteswap.c:57: }; empty if only a header has it. */
-    private String where(String name) {
-        return order.stream()
-                .filter(file -> part(file).lineOf(name) > 0)
+    private String locationOf(String name) {
+        return cFiles.stream()
+                .filter(file -> parsed(file).lineOf(name) > 0)
                 .findFirst()
-                .map(file -> file + ":" + part(file).lineOf(name) + ": ")
+                .map(file -> file + ":" + parsed(file).lineOf(name) + ": ")
                 .orElse("");
     }
 }

@@ -26,19 +26,33 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Records which basic blocks of the user's functions a step has run, and with which CPU features.
+ * Records which parts of the user's C code the tests have run, and words the result's remarks on what was not tested.
  *
- * <p>Probes go into the source text, because the optimiser leaves no
- * line of an empty or inlined wrapper for the line probes to see.
+ * <ol>
+ *   <li>{@link #addAll} splits each function into {@link BasicBlock}s, numbers them, and marks those that the patch
+ *       changes.
+ *   <li>{@link #instrument} inserts a probe, {@code pt_enter(number)}, at the start of each block. Probes go into the
+ *       source text, because the optimiser leaves no trace of an empty or inlined function in the assembly.
+ *   <li>At run time the probes call {@link #hit}.
+ *   <li>{@link #notes} and {@link #reservations} say what never ran. {@link #untested} says which changes of the patch
+ *       never ran.
+ * </ol>
+ *
+ * <p>A function that takes a count of pages or PTEs has one more probe, which fires for a <em>batch</em>: a call with a
+ * count above 1. The <em>harness</em> is pagetwin's code around the C code. The <em>words</em> of code are its tokens.
  */
 final class SourceCoverage {
     /**
-     * @param id the number of the function's entry; its other blocks follow
-     * @param listed false for a function of a header that only shows whether a changed definition is used
+     * The probes of one function.
+     *
+     * @param id the probe number of the function's entry; the numbers of its other blocks follow
+     * @param changed whether the patch adds or changes the function
+     * @param listed whether reports mention the function. An unchanged function of a header is not listed: it has
+     *     probes only to show whether a changed definition is used
      * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
      * @param count the parameter that counts pages or PTEs, if the function is exported and has one
      */
-    private record Probe(
+    private record ProbedFunction(
             int id,
             Path file,
             SourceFunction function,
@@ -47,11 +61,12 @@ final class SourceCoverage {
             List<BasicBlock> blocks,
             BitSet changedBlocks,
             @Nullable String count) {
-        /** The number of a call with a count above 1. It follows those of the blocks. */
+        /** The number of the probe that fires for a batch. It follows the numbers of the blocks. */
         int batchId() {
             return id + blocks.size();
         }
 
+        /** Whether a changed block mentions the count. If so, the patch is tested only once a batch has run. */
         boolean changesUseOfCount() {
             String parameter = count;
             return parameter != null
@@ -64,6 +79,7 @@ final class SourceCoverage {
         }
     }
 
+    /** A function's test for a CPU feature. */
     private record FeatureTest(String function, String feature) {
         String describe(Set<Boolean> answers) {
             if (answers.size() > 1) {
@@ -74,9 +90,10 @@ final class SourceCoverage {
     }
 
     /** A parameter that is a number, and has one of the kernel's names for a count. */
-    private static final Pattern COUNT =
+    private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
+    /** A cast to a 32-bit type. In wasm32 a long has 32 bits too, so such a cast never loses anything here. */
     private static final Pattern NARROWING_CAST =
             Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
 
@@ -84,20 +101,22 @@ final class SourceCoverage {
 
     private static final String NO_BATCH = "never called with a count above 1: ";
 
+    /** The answers that each test for a CPU feature has got so far. */
     private final Map<FeatureTest, Set<Boolean>> featureTests = new ConcurrentHashMap<>();
     private final List<PatchedSources.Change> changes;
-    private final Map<Path, List<Probe>> probes = new LinkedHashMap<>();
-    private final Set<Integer> called = ConcurrentHashMap.newKeySet();
+    private final Map<Path, List<ProbedFunction>> functionsByFile = new LinkedHashMap<>();
+    /** The numbers of the probes that have fired. */
+    private final Set<Integer> probesHit = ConcurrentHashMap.newKeySet();
     private final ChangedDefinitions definitions;
     private final Set<Substitution> substitutions = ConcurrentHashMap.newKeySet();
 
     /** What was compiled differently from the user's files. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
 
-    private final Set<Integer> calledInPassingRun = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
 
     @SuppressWarnings("nullness:type.argument") // it has an initial value
-    private final ThreadLocal<BitSet> calledInThisRun = ThreadLocal.withInitial(BitSet::new);
+    private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
 
     /** Takes the changes of the patch; none without a patch. */
     SourceCoverage(List<PatchedSources.Change> changes) {
@@ -128,13 +147,14 @@ final class SourceCoverage {
         }
         Set<String> changedNames = definitions.names();
         for (Path file : files) {
-            add(file, changedNames);
+            addFile(file, changedNames);
         }
     }
 
     /** Registers a file. A function in a header counts only if the patch changes it, or a definition that it uses. */
-    private void add(Path file, Set<String> changedNames) throws IOException {
-        List<Probe> added = new ArrayList<>();
+    private void addFile(Path file, Set<String> changedNames) throws IOException {
+        List<ProbedFunction> added = new ArrayList<>();
+        // The changed functions are identified by their first lines.
         List<Integer> changed = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.functions().stream())
@@ -145,87 +165,94 @@ final class SourceCoverage {
                 .flatMap(change -> change.oldBlocks().stream())
                 .collect(Collectors.toCollection(ArrayList::new));
         int id = size();
-        for (SourceFunction function : functions(file, CFile.textOf(file))) {
+        for (SourceFunction function : parseFunctions(file, CFile.textOf(file))) {
             boolean isChanged = changed.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
             boolean listed = isChanged || !file.toString().endsWith(".h");
-            if (listed
-                    || function.units().stream().anyMatch(unit -> !Collections.disjoint(changedNames, unit.words()))) {
-                added.add(new Probe(id, file, function, isChanged, listed, blocks, new BitSet(), countOf(function)));
-                id += blocks.size() + 1;
+            boolean usesChangedDefinition =
+                    function.units().stream().anyMatch(unit -> !Collections.disjoint(changedNames, unit.words()));
+            if (listed || usesChangedDefinition) {
+                added.add(new ProbedFunction(id, file, function, isChanged, listed, blocks, new BitSet(), countParameterOf(function)));
+                id += blocks.size() + 1; // one probe for each block, and one for a batch
             }
             if (!isChanged) {
+                // The blocks of an unchanged function must not match those of a changed one.
                 blocks.forEach(block -> oldBlocks.remove(block.words()));
             }
         }
-        added.stream().filter(Probe::changed).forEach(probe -> markChangedBlocks(probe, oldBlocks));
+        added.stream().filter(ProbedFunction::changed).forEach(probed -> markChangedBlocks(probed, oldBlocks));
         for (PatchedSources.Change change : changes) {
             if (change.copy().equals(file)) {
-                added.stream().filter(Probe::changed).forEach(probe -> markDeletions(probe, change.before()));
+                added.stream().filter(ProbedFunction::changed).forEach(probed -> markDeletions(probed, change.before()));
             }
         }
-        probes.putIfAbsent(file, added);
+        functionsByFile.putIfAbsent(file, added);
     }
 
-    private static @Nullable String countOf(SourceFunction function) {
-        // A parameter that is a function has parameters of its own.
+    private static @Nullable String countParameterOf(SourceFunction function) {
+        // Drops the parameter lists of function pointers, whose counts are not this function's.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
-        Matcher parameter = COUNT.matcher(signature);
+        Matcher parameter = COUNT_PARAMETER.matcher(signature);
         return !function.local() && parameter.find() ? parameter.group(2) : null;
     }
 
-    /** A block that the patch only moves is not changed. Each old block accounts for one new block. */
-    private static void markChangedBlocks(Probe probe, List<List<String>> oldBlocks) {
-        for (int i = 0; i < probe.blocks().size(); i++) {
-            BasicBlock block = probe.blocks().get(i);
-            probe.changedBlocks().set(i, !oldBlocks.remove(block.words()) && !block.followsAssertion());
+    /**
+     * Marks the blocks that have no equal among {@code oldBlocks}, so a block that was only moved is not marked. Each
+     * old block can match only once. A block behind an assertion is never marked, since no passing run reaches it.
+     */
+    private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
+        for (int i = 0; i < probed.blocks().size(); i++) {
+            BasicBlock block = probed.blocks().get(i);
+            probed.changedBlocks().set(i, !oldBlocks.remove(block.words()) && !block.followsAssertion());
         }
     }
 
-    /** A deleted block leaves no changed one behind. So the block must run from which control went on to it. */
-    private static void markDeletions(Probe probe, SourceFile before) {
+    /**
+     * Marks the block that led to each deleted block. A deletion leaves no changed code behind, so it counts as tested
+     * once the code just before it has run.
+     */
+    private static void markDeletions(ProbedFunction probed, SourceFile before) {
         List<List<String>> present =
-                probe.blocks().stream().map(BasicBlock::words).toList();
+                probed.blocks().stream().map(BasicBlock::words).toList();
         for (SourceFunction function : before.functions()) {
             List<BasicBlock> old =
-                    function.name().equals(probe.function().name()) ? BasicBlock.of(function) : List.of();
+                    function.name().equals(probed.function().name()) ? BasicBlock.of(function) : List.of();
             for (int index = 1; index < old.size(); index++) {
                 BasicBlock block = old.get(index);
                 if (block.guard().isEmpty() && !present.contains(block.words())) {
                     BasicBlock leading = BasicBlock.leadingTo(old, index);
                     int position = present.indexOf(leading.words());
                     if (position >= 0 && !leading.followsAssertion()) {
-                        probe.changedBlocks().set(position);
+                        probed.changedBlocks().set(position);
                     }
                 }
             }
         }
     }
 
-    private static List<SourceFunction> functions(Path file, String text) {
+    private static List<SourceFunction> parseFunctions(Path file, String text) {
         return SourceFile.of(file.toString(), text).functions();
     }
 
     /** The number of probes. */
     int size() {
-        return probes.values().stream()
+        return functionsByFile.values().stream()
                 .flatMap(List::stream)
-                .mapToInt(probe -> probe.blocks().size() + 1)
+                .mapToInt(probed -> probed.blocks().size() + 1)
                 .sum();
     }
 
     /** Inserts the probes into the text of a registered file, or into an excerpt with the same line numbers. */
     String instrument(Path file, String text) {
         StringBuilder out = new StringBuilder(text);
-        for (SourceFunction function : functions(file, text)) {
-            for (Probe probe : probes.getOrDefault(file, List.of())) {
-                if (probe.function().signature().last() == function.signature().last()
-                        && probe.function().name().equals(function.name())) {
-                    int id = probe.id();
+        for (SourceFunction function : parseFunctions(file, text)) {
+            for (ProbedFunction probed : functionsByFile.getOrDefault(file, List.of())) {
+                if (probed.function().signature().last() == function.signature().last()
+                        && probed.function().name().equals(function.name())) {
+                    int id = probed.id();
                     for (BasicBlock block : BasicBlock.of(function)) {
-                        out.insert(
-                                block.before().end() + out.length() - text.length(),
-                                block.prefix(probeCall(probe, id++)));
+                        int insertedSoFar = out.length() - text.length();
+                        out.insert(block.before().end() + insertedSoFar, block.prefix(probeCall(probed, id++)));
                     }
                 }
             }
@@ -234,30 +261,31 @@ final class SourceCoverage {
         return "void pt_enter(unsigned);\n#line 1 \"" + name + "\"\n" + out;
     }
 
-    private static String probeCall(Probe probe, int id) {
+    /** The C text of a block's probe. The entry of a function with a count also gets the probe for a batch. */
+    private static String probeCall(ProbedFunction probed, int id) {
         String call = "pt_enter(" + id + ")";
-        return id == probe.id() && probe.count() != null
-                ? call + "; if (" + probe.count() + " > 1) pt_enter(" + probe.batchId() + ")"
+        return id == probed.id() && probed.count() != null
+                ? call + "; if (" + probed.count() + " > 1) pt_enter(" + probed.batchId() + ")"
                 : call;
     }
 
     /** Records that a block has run; any thread may. */
     void hit(int id) {
-        called.add(id);
-        calledInThisRun.get().set(id);
+        probesHit.add(id);
+        hitInThisRun.get().set(id);
     }
 
     /** Ends the run of this thread. */
     void runEnded(boolean passed) {
         if (passed) {
-            calledInThisRun.get().stream().forEach(calledInPassingRun::add);
+            hitInThisRun.get().stream().forEach(hitInPassingRuns::add);
         }
-        calledInThisRun.remove();
+        hitInThisRun.remove();
     }
 
     /** Forgets the blocks that ran only in failed runs. A failure of the base may have hidden what they did wrong. */
     void keepOnlyPassingRuns() {
-        called.retainAll(calledInPassingRun);
+        probesHit.retainAll(hitInPassingRuns);
     }
 
     /** Records that a function has asked whether the CPU has a feature; any thread may. */
@@ -267,48 +295,45 @@ final class SourceCoverage {
                 .add(present);
     }
 
-    /** Runs a trial whose failures are not reported, so its calls are no coverage. */
+    /** Runs a trial without counting its coverage, because failures in it are not reported. Returns its result. */
     boolean uncounted(BooleanSupplier trial) {
-        Set<Integer> before = Set.copyOf(called);
+        Set<Integer> before = Set.copyOf(probesHit);
         Set<Substitution> substitutedBefore = Set.copyOf(substitutions);
         boolean result = trial.getAsBoolean();
-        called.retainAll(before);
+        probesHit.retainAll(before);
         substitutions.retainAll(substitutedBefore);
         return result;
     }
 
     /**
-     * Names the code that ran for another CPU or for a CPU feature, the functions never called, and the other lines
-     * that never ran.
+     * Returns the full remarks for a report: the CPU features with which code ran, the functions and lines that never
+     * ran, and what the harness did in place of the C code.
      */
     List<String> notes() {
-        List<String> notes = new ArrayList<>(line(
+        List<String> notes = new ArrayList<>(listingOrNothing(
                 "ran as another CPU's lockless reader: ",
-                allProbes()
-                        .filter(probe -> probe.function().name().equals(LOCKLESS_READER) && called.contains(probe.id()))
-                        .map(Probe::label)));
+                listedFunctions()
+                        .filter(probed -> probed.function().name().equals(LOCKLESS_READER) && probesHit.contains(probed.id()))
+                        .map(ProbedFunction::label)));
         featureTests.entrySet().stream()
                 .map(test -> test.getKey().describe(test.getValue()))
                 .sorted()
                 .forEach(notes::add);
-        notes.addAll(line("never called: ", uncalledProbes().map(Probe::label)));
-        notes.addAll(line(NO_BATCH, probesWithoutBatch().map(Probe::label)));
-        notes.addAll(line("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
+        notes.addAll(listingOrNothing("never called: ", uncalledFunctions().map(ProbedFunction::label)));
+        notes.addAll(listingOrNothing(NO_BATCH, functionsWithoutBatch().map(ProbedFunction::label)));
+        notes.addAll(listingOrNothing("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         notes.addAll(buildNotes);
         notes.add("long and pointers have 32 bits here, so a truncation of the kernel's 64 is not seen");
         substitutions.stream().sorted().forEach(substitution -> notes.add(substitution.explanation()));
-        notes.addAll(line("effects that the model cannot see: ", inertCalls()));
+        notes.addAll(listingOrNothing("effects that the model cannot see: ", inertCalls()));
         return notes;
     }
 
-    /**
-     * What the harness did for the C code, and the first few functions that were never called, or never with a count
-     * above 1, and lines that never ran.
-     */
+    /** Returns a short form of {@link #notes} for the summary of a PASS, with only the first few names of each kind. */
     List<String> reservations() {
         // The exported functions come first: a local one may have no other caller.
-        Stream<Probe> uncalled = uncalledProbes()
-                .sorted(Comparator.comparing(probe -> probe.function().local()));
+        Stream<ProbedFunction> uncalled = uncalledFunctions()
+                .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
         List<String> replaced = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
                 .toList();
@@ -316,7 +341,7 @@ final class SourceCoverage {
             parts.add("left to the harness: " + Phrases.first(1, replaced));
         }
         parts.addAll(firstFew("never called: ", namesOf(uncalled)));
-        parts.addAll(firstFew(NO_BATCH, namesOf(probesWithoutBatch())));
+        parts.addAll(firstFew(NO_BATCH, namesOf(functionsWithoutBatch())));
         parts.addAll(firstFew("lines that never ran: ", linesNotRun(/* onlyChanged= */ false)));
         return parts;
     }
@@ -328,21 +353,21 @@ final class SourceCoverage {
     /** The words of the blocks that ran, and of the local variables of their functions. */
     private List<String> wordsThatRan() {
         List<String> words = new ArrayList<>();
-        for (Probe probe : probes.values().stream().flatMap(List::stream).toList()) {
-            for (int i = 0; i < probe.blocks().size(); i++) {
-                if (called.contains(probe.id() + i)) {
-                    words.addAll(probe.blocks().get(i).words());
+        for (ProbedFunction probed : functionsByFile.values().stream().flatMap(List::stream).toList()) {
+            for (int i = 0; i < probed.blocks().size(); i++) {
+                if (probesHit.contains(probed.id() + i)) {
+                    words.addAll(probed.blocks().get(i).words());
                 }
             }
-            if (called.contains(probe.id())) {
-                probe.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
+            if (probesHit.contains(probed.id())) {
+                probed.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
             }
         }
         return words;
     }
 
-    private static Stream<String> namesOf(Stream<Probe> functions) {
-        return functions.map(probe -> probe.function().name());
+    private static Stream<String> namesOf(Stream<ProbedFunction> functions) {
+        return functions.map(probed -> probed.function().name());
     }
 
     private static List<String> firstFew(String title, Stream<String> names) {
@@ -350,55 +375,57 @@ final class SourceCoverage {
         return listed.isEmpty() ? List.of() : List.of(title + Phrases.first(2, listed));
     }
 
-    private Stream<Probe> probesWithoutBatch() {
-        return allProbes()
-                .filter(probe ->
-                        probe.count() != null && called.contains(probe.id()) && !called.contains(probe.batchId()));
+    private Stream<ProbedFunction> functionsWithoutBatch() {
+        return listedFunctions()
+                .filter(probed ->
+                        probed.count() != null && probesHit.contains(probed.id()) && !probesHit.contains(probed.batchId()));
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
     List<String> untested() {
-        List<String> reasons = new ArrayList<>(line(
+        List<String> reasons = new ArrayList<>(listingOrNothing(
                 "changed by the patch but never called: ",
-                uncalledProbes().filter(Probe::changed).map(Probe::label)));
-        reasons.addAll(line("changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true)));
-        reasons.addAll(line(
+                uncalledFunctions().filter(ProbedFunction::changed).map(ProbedFunction::label)));
+        reasons.addAll(listingOrNothing("changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true)));
+        reasons.addAll(listingOrNothing(
                 "changed by the patch but " + NO_BATCH,
-                probesWithoutBatch().filter(Probe::changesUseOfCount).map(Probe::label)));
-        reasons.addAll(line(
+                functionsWithoutBatch().filter(ProbedFunction::changesUseOfCount).map(ProbedFunction::label)));
+        reasons.addAll(listingOrNothing(
                 "changed by the patch but not compiled: ",
                 changes.stream()
-                        .filter(change -> !probes.containsKey(change.copy()))
+                        .filter(change -> !functionsByFile.containsKey(change.copy()))
                         .map(PatchedSources.Change::name)));
         Set<String> used = new HashSet<>(wordsThatRan());
-        // A macro that has the name of a function says that the function exists.
-        allProbes()
-                .filter(probe -> called.contains(probe.id()))
-                .forEach(probe -> used.addAll(probe.function().signature().words()));
+        // A macro with the name of a function only announces that function, so calling the function uses the macro.
+        listedFunctions()
+                .filter(probed -> probesHit.contains(probed.id()))
+                .forEach(probed -> used.addAll(probed.function().signature().words()));
         reasons.addAll(
-                line("changed by the patch but never used: ", definitions.unused(probes.keySet(), used).stream()));
-        reasons.addAll(line(
+                listingOrNothing("changed by the patch but never used: ", definitions.unused(functionsByFile.keySet(), used).stream()));
+        reasons.addAll(listingOrNothing(
                 "changed by the patch, but the model cannot see the effect: ",
                 changes.stream()
-                        .filter(change -> probes.containsKey(change.copy()))
-                        .flatMap(SourceCoverage::unseen)));
+                        .filter(change -> functionsByFile.containsKey(change.copy()))
+                        .flatMap(SourceCoverage::invisibleChanges)));
         return reasons;
     }
 
     /**
-     * The barriers and the like that a change weakens, its edits of an {@code #if}, since only one configuration is
-     * compiled, and its new casts to 32 bits.
+     * Names the changes to a file whose effect no run can show: weakened {@link InertCalls}, edited {@code #if} lines
+     * (only one configuration is compiled), and new casts to 32 bits.
      */
-    private static Stream<String> unseen(PatchedSources.Change change) {
-        List<String> unseen = conditionsOf(change.before());
+    private static Stream<String> invisibleChanges(PatchedSources.Change change) {
+        List<String> removed = conditionsOf(change.before());
+        conditionsOf(change.after()).forEach(removed::remove);
         List<String> added = conditionsOf(change.after());
-        unseen.forEach(added::remove);
-        conditionsOf(change.after()).forEach(unseen::remove);
-        added.stream().filter(condition -> condition.contains("CONFIG_")).forEach(unseen::add);
+        conditionsOf(change.before()).forEach(added::remove);
+
+        List<String> invisible = new ArrayList<>(removed);
+        added.stream().filter(condition -> condition.contains("CONFIG_")).forEach(invisible::add);
         List<String> casts = narrowingCastsOf(change.after());
         narrowingCastsOf(change.before()).forEach(casts::remove);
-        unseen.addAll(casts);
-        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), unseen.stream())
+        invisible.addAll(casts);
+        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), invisible.stream())
                 .distinct()
                 .map(name -> name + " (" + change.copy().getFileName() + ")");
     }
@@ -411,6 +438,7 @@ final class SourceCoverage {
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
+    /** The {@code #if}, {@code #ifdef}, {@code #ifndef} and {@code #elif} lines of a file. */
     private static List<String> conditionsOf(SourceFile file) {
         return file.units().stream()
                 .filter(unit ->
@@ -421,24 +449,25 @@ final class SourceCoverage {
 
     /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */
     private Stream<String> linesNotRun(boolean onlyChanged) {
-        return allProbes()
-                .filter(probe -> called.contains(probe.id()))
-                .flatMap(probe -> IntStream.range(1, probe.blocks().size())
-                        .filter(block -> !called.contains(probe.id() + block))
-                        .filter(block -> !onlyChanged || probe.changedBlocks().get(block))
-                        .mapToObj(block -> probe.file().getFileName() + ":"
-                                + probe.blocks().get(block).lines()));
+        return listedFunctions()
+                .filter(probed -> probesHit.contains(probed.id()))
+                .flatMap(probed -> IntStream.range(1, probed.blocks().size())
+                        .filter(block -> !probesHit.contains(probed.id() + block))
+                        .filter(block -> !onlyChanged || probed.changedBlocks().get(block))
+                        .mapToObj(block -> probed.file().getFileName() + ":"
+                                + probed.blocks().get(block).lines()));
     }
 
-    private Stream<Probe> allProbes() {
-        return probes.values().stream().flatMap(List::stream).filter(Probe::listed);
+    private Stream<ProbedFunction> listedFunctions() {
+        return functionsByFile.values().stream().flatMap(List::stream).filter(ProbedFunction::listed);
     }
 
-    private Stream<Probe> uncalledProbes() {
-        return allProbes().filter(probe -> !called.contains(probe.id()));
+    private Stream<ProbedFunction> uncalledFunctions() {
+        return listedFunctions().filter(probed -> !probesHit.contains(probed.id()));
     }
 
-    private static List<String> line(String title, Stream<String> names) {
+    /** Returns one line with the title and the names, or no line if there are no names. */
+    private static List<String> listingOrNothing(String title, Stream<String> names) {
         String joined = names.collect(Collectors.joining(", "));
         return joined.isEmpty() ? List.of() : List.of(title + joined);
     }

@@ -31,37 +31,49 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** An implementation built from kernel C files. Their functions replace the matching parts of the Java reference. */
+/**
+ * A {@link Design}, that is, an implementation for the checker to test, made of the kernel's own C files.
+ *
+ * <p>The files are compiled to WebAssembly, and their functions replace the matching parts of the Java reference
+ * implementation. There are three kinds of file, each with a {@link Shim} and a compiler of its own: arm64's memory
+ * tags, arm64's contpte page tables, and SPARC's ADI tags.
+ *
+ * <p>With a patch, the files are compiled twice. This design runs the patched code. Its <em>base</em> runs the
+ * unpatched code, which shows whether a failure is the patch's fault.
+ */
 public final class SourceDesign implements Design {
-    /** The sandbox walks its whole heap after each call, and asks the C about each slot. */
+    /** Limits on swap for a tag store in C. After each call the whole heap is saved, and each slot's tags are read. */
     private static final int MAX_SLOTS = 4096;
 
     private static final int MAX_PAGES_IN_SWAP = 300;
 
     private final String name;
-    private final @Nullable SourceCompiler tags;
-    private final @Nullable SourceCompiler tables;
-    private final @Nullable SourceCompiler adi;
+    // The compiler for each kind of file, or null if no file is of that kind.
+    private final @Nullable SourceCompiler tagsCompiler;
+    private final @Nullable SourceCompiler tablesCompiler;
+    private final @Nullable SourceCompiler adiCompiler;
     private final List<SourceCompiler> allCompilers;
-    private final @Nullable SourceDesign before;
+    /** The same files without the patch; null if there is no patch, or if the patch adds all of them. */
+    private final @Nullable SourceDesign base;
     private final SourceCoverage coverage;
     private final Map<Shim, SourceCompiler> compilers;
     private final @Nullable InheritedFailures inheritedFailures;
-    private boolean judgesLeaks = true;
+    private boolean reportsLeaks = true;
+    /** The cached result of {@link #savesTagsBySlot}; null until it is first called. */
     private volatile @Nullable Boolean savedTagsOnly;
     private volatile @Nullable List<Cpu> cpus;
 
     private SourceDesign(
-            String name, Map<Shim, SourceCompiler> compilers, @Nullable SourceDesign before, SourceCoverage coverage) {
+            String name, Map<Shim, SourceCompiler> compilers, @Nullable SourceDesign base, SourceCoverage coverage) {
         this.coverage = coverage;
         this.name = name;
         this.allCompilers = List.copyOf(compilers.values());
-        this.before = before;
+        this.base = base;
         this.compilers = compilers;
-        this.inheritedFailures = before == null ? null : new InheritedFailures(before);
-        this.tags = compilers.get(Shim.TAGS);
-        this.tables = compilers.get(Shim.TABLES);
-        this.adi = compilers.get(Shim.ADI);
+        this.inheritedFailures = base == null ? null : new InheritedFailures(base);
+        this.tagsCompiler = compilers.get(Shim.TAGS);
+        this.tablesCompiler = compilers.get(Shim.TABLES);
+        this.adiCompiler = compilers.get(Shim.ADI);
     }
 
     /**
@@ -89,41 +101,44 @@ public final class SourceDesign implements Design {
      *
      * @throws SourceException on a compiler error or an undefined function
      */
-    public static SourceDesign of(Request wanted) throws SourceException {
+    public static SourceDesign of(Request request) throws SourceException {
         try {
             Path directory = Files.createTempDirectory("pagetwin-source");
             Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(directory)));
-            List<Path> includes = wanted.includes();
+            List<Path> includes = request.includes();
             for (Path include : includes) {
                 if (!Files.isRegularFile(include)) {
                     throw new SourceException(include + ": no such file");
                 }
             }
-            Path linux = wanted.linux();
-            List<Path> files = wanted.files().stream()
+            Path linux = request.linux();
+            List<Path> files = request.files().stream()
                     .map(file -> resolveSource(file, linux))
                     .toList();
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
-            Function<Path, Map<String, String>> apply = wanted.patch();
-            if (apply == null) {
+            Function<Path, Map<String, String>> applyPatch = request.patch();
+            if (applyPatch == null) {
                 return of(files, includes, tree == null ? List.of() : List.of(tree), directory, null, List.of());
             }
             Path root = tree == null ? Path.of("") : tree;
             Path copies = directory.resolve("patched");
-            PatchedSources patch = new PatchedSources(apply.apply(root), root, copies);
-            List<Path> old = files.stream().filter(Files::exists).toList();
-            SourceDesign before = old.isEmpty() ? null : base(old, includes, root, directory);
+            PatchedSources patch = new PatchedSources(applyPatch.apply(root), root, copies);
+            List<Path> existing = files.stream().filter(Files::exists).toList();
+            SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, root, directory);
             List<Path> after =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
             after.addAll(patch.addedFiles(after));
-            return of(after, includes, List.of(copies, root), directory.resolve("after"), before, patch.changes());
+            return of(after, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
         }
     }
 
-    /** The user's headers are for the patched files. The base may need them too, or define their names itself. */
-    private static SourceDesign base(List<Path> files, List<Path> includes, Path tree, Path directory)
+    /**
+     * Compiles the unpatched files. The user's headers were written for the patched files, and may clash with names
+     * that the base defines itself. So if the base does not compile with them, it is tried without them.
+     */
+    private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
             throws IOException, SourceException {
         try {
             return of(files, includes, List.of(tree), directory.resolve("before"), null, List.of());
@@ -145,17 +160,18 @@ public final class SourceDesign implements Design {
             List<Path> includes,
             List<Path> trees,
             Path directory,
-            @Nullable SourceDesign before,
+            @Nullable SourceDesign base,
             List<PatchedSources.Change> changes)
             throws IOException, SourceException {
         Clang clang = Clang.find();
         SourceCoverage coverage = new SourceCoverage(changes);
         Map<Shim, SourceCompiler> compilers = new EnumMap<>(Shim.class);
-        for (Map.Entry<Shim, List<Path>> group : sorted(files).entrySet()) {
+        for (Map.Entry<Shim, List<Path>> group : groupByShim(files).entrySet()) {
             Shim shim = group.getKey();
-            List<Path> own = group.getValue();
+            List<Path> groupFiles = group.getValue();
             SourceCompiler compiler =
-                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), own, includes, trees, coverage);
+                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
+            // Compiles once for a small model, so that errors in the files are reported before any test runs.
             compiler.make(
                     switch (shim) {
                         case TAGS -> TagCalls.defines(TagCalls.MIN_TAG_BYTES);
@@ -164,12 +180,12 @@ public final class SourceDesign implements Design {
                     });
             compilers.put(shim, compiler);
         }
-        return new SourceDesign(name(files), compilers, before, coverage);
+        return new SourceDesign(name(files), compilers, base, coverage);
     }
 
     /** Groups files by shim. Files without an entry point join the first group. */
-    private static Map<Shim, List<Path>> sorted(List<Path> files) throws IOException, SourceException {
-        Map<Shim, List<Path>> sorted = new EnumMap<>(Shim.class);
+    private static Map<Shim, List<Path>> groupByShim(List<Path> files) throws IOException, SourceException {
+        Map<Shim, List<Path>> groups = new EnumMap<>(Shim.class);
         List<Path> helpers = new ArrayList<>();
         for (Path file : files) {
             if (!Files.isReadable(file)) {
@@ -179,17 +195,17 @@ public final class SourceDesign implements Design {
             if (shim == null) {
                 helpers.add(file);
             } else {
-                sorted.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
+                groups.computeIfAbsent(shim, key -> new ArrayList<>()).add(file);
             }
         }
-        if (sorted.isEmpty()) {
+        if (groups.isEmpty()) {
             throw new SourceException(files.get(0) + ": defines no function that pagetwin can call, expected one of "
                     + Stream.of(Shim.values())
                             .flatMap(shim -> shim.roles().stream())
                             .collect(Collectors.joining(", ")));
         }
-        sorted.values().iterator().next().addAll(helpers);
-        return sorted;
+        groups.values().iterator().next().addAll(helpers);
+        return groups;
     }
 
     /** A design name that is valid in a counterexample file. */
@@ -209,38 +225,38 @@ public final class SourceDesign implements Design {
 
     @Override
     public Profile profile(Profile profile) {
-        if (adi != null) {
+        if (adiCompiler != null) {
             return new Profile(SaveAt.UNMAP, profile.slotCache(), profile.device(), /* scrub= */ true);
         }
-        return tags == null ? profile : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
+        return tagsCompiler == null ? profile : profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
-        // Each page size needs a compilation.
+        // Each page size above 4K needs a compilation of its own, so only powers of two are run.
         if (bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES && Integer.bitCount(bounds.granules()) > 1) {
             return "no kernel has pages of this size";
         }
-        boolean keepsTags = adi != null || tags != null && StoreInC.isIn(tags);
+        boolean keepsTags = adiCompiler != null || tagsCompiler != null && StoreInC.isIn(tagsCompiler);
         if (keepsTags
                 && (bounds.slots() > MAX_SLOTS
                         || Math.min(bounds.slots(), bounds.mms() * bounds.vas()) > MAX_PAGES_IN_SWAP)) {
             return "swap is too large for a store in C";
         }
-        if (adi != null) {
+        if (adiCompiler != null) {
             return AdiDesign.POSTED.skipReason(bounds);
         }
-        return tags != null || bounds.cont() > 1 ? null : "the design needs a machine with contpte blocks";
+        return tagsCompiler != null || bounds.cont() > 1 ? null : "the design needs a machine with contpte blocks";
     }
 
     @Override
     public List<Cpu> cpus() {
-        List<Cpu> known = cpus;
-        if (known == null) {
-            known = tables == null ? Design.super.cpus() : TablesInC.cpus(tables);
-            cpus = known;
+        List<Cpu> result = cpus;
+        if (result == null) {
+            result = tablesCompiler == null ? Design.super.cpus() : TablesInC.cpus(tablesCompiler);
+            cpus = result;
         }
-        return known;
+        return result;
     }
 
     @Override
@@ -260,52 +276,53 @@ public final class SourceDesign implements Design {
 
     @Override
     public boolean isStore() {
-        return tables == null;
+        return tablesCompiler == null;
     }
 
-    /** Determined by a short random test before an exhaustive search. */
+    /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
     @Override
     public synchronized boolean savesTagsBySlot() {
-        Boolean known = savedTagsOnly;
-        if (known == null) {
-            SourceCompiler store = tags;
-            known = adi == null
+        Boolean result = savedTagsOnly;
+        if (result == null) {
+            SourceCompiler store = tagsCompiler;
+            result = adiCompiler == null
                     && (store == null
                             || !StoreInC.isIn(store)
                             || coverage.uncounted(() -> PerSlotStoreInC.fits(store)));
-            savedTagsOnly = known;
+            savedTagsOnly = result;
         }
-        return known;
+        return result;
     }
 
     @Override
     public Kernel boot(Bounds bounds) {
-        SourceCompiler c = tables;
-        if (c == null) {
+        SourceCompiler compiler = tablesCompiler;
+        if (compiler == null) {
             return Reference.bootWithStaleTags(bounds, hooks(bounds), Paths.REFERENCE);
         }
         Paths paths = Paths.REFERENCE.with(
                 PageTables.class,
-                k -> k.geometry.cont() > 1
-                        ? new TablesInC(c, coverage, k.geometry, k.frames, k.arch)
-                        : new PageTables(k.geometry));
+                kernel -> kernel.geometry.cont() > 1
+                        ? new TablesInC(compiler, coverage, kernel.geometry, kernel.frames, kernel.arch)
+                        : new PageTables(kernel.geometry));
         return Reference.bootWithStaleTags(bounds, hooks(bounds), paths);
     }
 
+    /** Chooses the arch hooks: those in C if the files define any, and otherwise the reference's. */
     private ArchHooks hooks(Bounds bounds) {
-        if (adi != null) {
-            return judgesLeaks ? new AdiInC(adi) : new AdiInC(adi).ignoringLeaks();
+        if (adiCompiler != null) {
+            return reportsLeaks ? new AdiInC(adiCompiler) : new AdiInC(adiCompiler).ignoringLeaks();
         }
-        if (tags == null) {
+        if (tagsCompiler == null) {
             return Reference.hooks(bounds.profile());
         }
-        if (!StoreInC.isIn(tags)) {
-            return new PagesInC(tags);
+        if (!StoreInC.isIn(tagsCompiler)) {
+            return new PagesInC(tagsCompiler);
         }
-        if (!judgesLeaks) {
-            return new StoreInC(tags).ignoringLeaks();
+        if (!reportsLeaks) {
+            return new StoreInC(tagsCompiler).ignoringLeaks();
         }
-        return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tags) : new StoreInC(tags);
+        return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
 
     /**
@@ -318,8 +335,8 @@ public final class SourceDesign implements Design {
     /** The same code and the same base, whose runs go on past a leak. The two designs share their coverage. */
     public SourceDesign ignoringLeaks() {
         SourceDesign design =
-                new SourceDesign(name, compilers, before == null ? null : before.ignoringLeaks(), coverage);
-        design.judgesLeaks = false;
+                new SourceDesign(name, compilers, base == null ? null : base.ignoringLeaks(), coverage);
+        design.reportsLeaks = false;
         return design;
     }
 
@@ -372,8 +389,8 @@ public final class SourceDesign implements Design {
         for (SourceCompiler compiler : allCompilers) {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
-        if (before != null) {
-            Divergence old = Run.of(bounds, before, compare, ops).divergence();
+        if (base != null) {
+            Divergence old = Run.of(bounds, base, compare, ops).divergence();
             lines.add(
                     old == null
                             ? "Without the patch these steps pass."

@@ -12,11 +12,20 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the user's C as the tag store for swapped-out pages, along with any other tag functions it defines. */
+/**
+ * Runs the user's C code as the tag store, which keeps the MTE tags of swapped-out pages.
+ *
+ * <p>Each arch hook of the model is forwarded to the C code through {@link TagCalls}. {@code copy_highpage} and
+ * {@code mte_sync_tags} are optional: if the files lack them, the Java versions run. If a C hook takes only one page,
+ * this class calls it for each page of a large folio, and records that as a {@link Substitution}.
+ */
 class StoreInC extends Mte {
-    private final SourceCompiler code;
+    private final SourceCompiler compiler;
 
-    /** Core mm calls {@code arch_prepare_to_swap} once for a folio, with its head if the hook takes a page. */
+    /**
+     * Whether one call saves a whole folio. Core mm calls {@code arch_prepare_to_swap} once for each folio, even in
+     * kernels where that hook takes a page.
+     */
     private final boolean savesFolios;
 
     private final boolean restoresFolios;
@@ -26,39 +35,40 @@ class StoreInC extends Mte {
     /** Cache of each slot's saved tags, valid until the next call that may change them. */
     private byte[] @Nullable [] savedTagsCache = new byte[0][];
 
-    private boolean[] known = new boolean[0];
-    private boolean judgesLeaks = true;
+    /** Whether each slot's element of {@link #savedTagsCache} is valid. */
+    private boolean[] isCached = new boolean[0];
+    private boolean reportsLeaks = true;
 
-    StoreInC(SourceCompiler code) {
-        this.code = code;
-        Map<String, String> functions = code.functions();
+    StoreInC(SourceCompiler compiler) {
+        this.compiler = compiler;
+        Map<String, String> functions = compiler.functions();
         this.savesFolios = functions.containsKey("arch_prepare_to_swap")
                 || EntryPoints.takesFolio(functions, "arch_prepare_to_swap", "mte_save_tags");
         this.restoresFolios = EntryPoints.takesFolio(functions, "arch_swap_restore", "mte_restore_tags");
     }
 
     /** Whether the C code defines a tag store, rather than only functions for resident pages. */
-    static boolean isIn(SourceCompiler code) {
-        return code.functions().containsKey("mte_save_tags")
-                || code.functions().keySet().stream().anyMatch(Shim::isSwapHook);
+    static boolean isIn(SourceCompiler compiler) {
+        return compiler.functions().containsKey("mte_save_tags")
+                || compiler.functions().keySet().stream().anyMatch(Shim::isSwapHook);
     }
 
-    /** The C functions, for read-only calls. Use {@link #change} for calls that may modify saved tags. */
+    /** The C functions, for read-only calls. Use {@link #callsThatModify} for calls that may modify saved tags. */
     final TagCalls calls() {
         TagCalls tagCalls = calls;
         if (tagCalls == null) {
-            tagCalls = new TagCalls(code, env());
-            if (!judgesLeaks) {
+            tagCalls = new TagCalls(compiler, env());
+            if (!reportsLeaks) {
                 tagCalls.ignoreLeaks();
             }
             savedTagsCache = new byte[env().geometry().slots()][];
-            known = new boolean[savedTagsCache.length];
+            isCached = new boolean[savedTagsCache.length];
             calls = tagCalls;
         }
         return tagCalls;
     }
 
-    private TagCalls change() {
+    private TagCalls callsThatModify() {
         TagCalls tagCalls = calls();
         forget();
         return tagCalls;
@@ -66,7 +76,7 @@ class StoreInC extends Mte {
 
     /** Invalidates the cache after the C state may have changed. */
     final void forget() {
-        Arrays.fill(known, false);
+        Arrays.fill(isCached, false);
         changed();
     }
 
@@ -77,17 +87,17 @@ class StoreInC extends Mte {
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return change().prepare(pfn, slot, 1, 0);
+        return callsThatModify().prepare(pfn, slot, 1, 0);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
-            return change().prepare(head, slot, pages, 0);
+            return callsThatModify().prepare(head, slot, pages, 0);
         }
-        code.coverage().substituted(Substitution.SAVE_BY_PAGE);
+        compiler.coverage().substituted(Substitution.SAVE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
-            if (!change().prepare(head, slot, pages, i)) {
+            if (!callsThatModify().prepare(head, slot, pages, i)) {
                 rollBack(slot, i);
                 return false;
             }
@@ -97,24 +107,24 @@ class StoreInC extends Mte {
 
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        change().restore(slot, pfn, 1, 0);
+        callsThatModify().restore(slot, pfn, 1, 0);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         if (restoresFolios || pages == 1) {
-            change().restore(slot, head, pages, 0);
+            callsThatModify().restore(slot, head, pages, 0);
             return;
         }
-        code.coverage().substituted(Substitution.RESTORE_BY_PAGE);
+        compiler.coverage().substituted(Substitution.RESTORE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
-            change().restore(slot, head, pages, i);
+            callsThatModify().restore(slot, head, pages, i);
         }
     }
 
     @Override
     public void swapInvalidatePage(@SlotNo int slot) {
-        change().call(
+        callsThatModify().call(
                         "invalidate_page",
                         env().geometry().swapDeviceOf(slot),
                         env().geometry().offsetOnDevice(slot));
@@ -122,7 +132,7 @@ class StoreInC extends Mte {
 
     @Override
     public void swapInvalidateArea(int type) {
-        change().call("invalidate_area", type);
+        callsThatModify().call("invalidate_area", type);
     }
 
     @Override
@@ -143,10 +153,10 @@ class StoreInC extends Mte {
 
     /** The slot's saved tags, or null. */
     final byte @Nullable [] savedTags(@SlotNo int slot) {
-        TagCalls asked = calls();
-        if (!known[slot]) {
-            savedTagsCache[slot] = asked.peekSavedTags(slot);
-            known[slot] = true;
+        TagCalls tagCalls = calls();
+        if (!isCached[slot]) {
+            savedTagsCache[slot] = tagCalls.peekSavedTags(slot);
+            isCached[slot] = true;
         }
         return savedTagsCache[slot];
     }
@@ -171,12 +181,12 @@ class StoreInC extends Mte {
 
     /** Lets a run go on past a leak. Call before the first hook. */
     StoreInC ignoringLeaks() {
-        judgesLeaks = false;
+        reportsLeaks = false;
         return this;
     }
 
     private boolean hasLeakedTags(@SlotNo int slot) {
-        return judgesLeaks && env().slotFree(slot) && savedTags(slot) != null;
+        return reportsLeaks && env().slotFree(slot) && savedTags(slot) != null;
     }
 
     // ---- snapshots
@@ -194,6 +204,6 @@ class StoreInC extends Mte {
 
     @Override
     public void load(long[] saved) {
-        change().load(saved);
+        callsThatModify().load(saved);
     }
 }

@@ -9,14 +9,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Tells a gap in our stub headers from an error in the user's C, by the compiler's first error: the rest may cascade.
+ * Decides whether a compiler error comes from a gap in pagetwin's stub headers or from a mistake in the user's C.
+ *
+ * <p>A gap is a limit of pagetwin, and gives INCONCLUSIVE. Only the first error is judged, since the others may follow
+ * from it. These errors count as gaps:
+ *
+ * <ul>
+ *   <li>a missing member of a struct that the user's file does not define;
+ *   <li>an undeclared type or global;
+ *   <li>any error in a line that calls a macro which nothing defines.
+ * </ul>
  */
 final class StubLimits {
+    /** A line of clang's output. The groups are the file, the line number and the message. */
     private static final Pattern ERROR = Pattern.compile("(.*):(\\d+):\\d+: (?:fatal )?error: (.*)");
     private static final Pattern MEMBER = Pattern.compile("no member named '\\w+' in '(?:struct |union )?(\\w+)'");
+    /** A name with an underscore that is followed by an opening parenthesis. */
     private static final Pattern CALL = Pattern.compile("\\b\\w+_\\w+(?=\\s*\\()");
 
-    /** The kernel's globals have a capital or an underscore, with few exceptions; other names are local variables. */
+    /**
+     * An error about an undeclared type or global. The kernel's globals have a capital or an underscore, with few
+     * exceptions. Any other identifier is taken for a local variable.
+     */
     private static final Pattern UNDECLARED =
             Pattern.compile("unknown type name|incomplete (definition|(element |result )?type)|never completed"
                     + "|undeclared identifier '(\\w*[A-Z_]\\w*|current|jiffies)'");
@@ -44,36 +58,45 @@ final class StubLimits {
      * @param stubs the text of the stub header
      */
     static SourceException classify(SourceException failure, String file, String text, String stubs) {
-        Set<String> known = Set.copyOf(Token.scan(stubs, /* assembly= */ false).stream()
+        Set<String> namesInStubs = Set.copyOf(Token.scan(stubs, /* assembly= */ false).stream()
                 .map(Token::text)
                 .toList());
         for (String diagnostic : failure.lines()) {
             Matcher error = ERROR.matcher(diagnostic);
             if (error.matches()) {
                 Matcher member = MEMBER.matcher(diagnostic);
-                int number = Integer.parseInt(String.valueOf(error.group(2)));
-                boolean ours = member.find()
-                        ? !Pattern.compile("\\b" + member.group(1) + "\\s*\\{|\\}[ \\t]*" + member.group(1) + ";")
-                                .matcher(text)
-                                .find()
-                        : isUndeclaredGlobal(diagnostic)
-                                || file.equals(error.group(1)) && usesUnknownMacro(text, number, known);
-                return ours ? limit(List.of(diagnostic)) : failure;
+                int lineNumber = Integer.parseInt(String.valueOf(error.group(2)));
+                boolean isGap;
+                if (member.find()) {
+                    isGap = !definesStruct(text, String.valueOf(member.group(1)));
+                } else {
+                    boolean inUsersFile = file.equals(error.group(1));
+                    isGap = isUndeclaredGlobal(diagnostic) || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
+                }
+                return isGap ? limit(List.of(diagnostic)) : failure;
             }
         }
         return failure;
     }
 
+    /** Whether the name stands before an opening brace, or after a closing one as in a typedef. */
+    private static boolean definesStruct(String text, String name) {
+        return Pattern.compile("\\b" + name + "\\s*\\{|\\}[ \\t]*" + name + ";").matcher(text).find();
+    }
+
+    /** Whether a line defines the name as a macro, or begins with a type and then the name. */
+    private static boolean definesMacroOrFunction(String text, String name) {
+        String macro = "#\\s*define\\s+";
+        String returnType = "(?!static " + name + ")\\w[\\w *]*[ *]";
+        return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b").matcher(text).find();
+    }
+
     /** Without its definition, a macro such as a loop header looks like a syntax error. */
-    private static boolean usesUnknownMacro(String text, int number, Set<String> known) {
-        String line = text.lines().skip(number - 1L).findFirst().orElse("");
+    private static boolean usesUnknownMacro(String text, int lineNumber, Set<String> namesInStubs) {
+        String line = text.lines().skip(lineNumber - 1L).findFirst().orElse("");
         return CALL.matcher(line)
                 .results()
                 .map(call -> call.group())
-                .anyMatch(name -> !known.contains(name)
-                        && !Pattern.compile(
-                                        "(?m)^(#\\s*define\\s+|(?!static " + name + ")\\w[\\w *]*[ *])" + name + "\\b")
-                                .matcher(text)
-                                .find());
+                .anyMatch(name -> !namesInStubs.contains(name) && !definesMacroOrFunction(text, name));
     }
 }

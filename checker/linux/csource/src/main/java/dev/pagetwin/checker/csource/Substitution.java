@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.csource;
 
 /**
- * Each place where the harness acts in the place of the C code, or changes a call. A result names those that took
- * effect.
+ * The cases in which the harness, pagetwin's code around the user's C, does work in place of that C or changes a call.
+ * The C code is not tested for that work, so a result names each case that occurred.
  */
 enum Substitution {
     SAVE_BY_PAGE(

@@ -15,7 +15,13 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 
-/** Locates a bug by comparing the C lines run by the failing step with those run by passing steps of the same kind. */
+/**
+ * Points to the C lines that probably hold a bug, for the report of a failure.
+ *
+ * <p>It records the lines that the failing step runs, and those that passing steps of the same operation run, both
+ * earlier in the trace and in short random tests. It then lists the lines that only the failing step ran, and the lines
+ * that only the failing step skipped.
+ */
 final class SuspectLines {
     private static final int RANDOM_RUNS = 12;
     private static final int STEPS_PER_RUN = 40;
@@ -24,16 +30,19 @@ final class SuspectLines {
     private final Design design;
     private final Bounds bounds;
     private final Compare compare;
+    /** The class of the failing step's operation. */
     private final Class<?> kind;
 
+    /** The numbers of the lines that the current step has run. The sandbox fills this set. */
     private final BitSet ran = new BitSet();
+    /** The lines that the failing step ran. */
     private final BitSet suspect = new BitSet();
 
     /** The lines run by any passing step of this kind, and by all of them. */
     private final BitSet inSomePass = new BitSet();
 
     private final BitSet inEveryPass = new BitSet();
-    private boolean passing;
+    private boolean hasPassingStep;
 
     private SuspectLines(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, Op last) {
         this.compiler = compiler;
@@ -52,15 +61,15 @@ final class SuspectLines {
         SuspectLines trace = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
         compiler.trace(trace.ran);
         try {
-            trace.run(ops);
+            trace.runFailingTrace(ops);
             trace.runRandomTests();
         } finally {
             compiler.trace(null);
         }
-        return trace.lines(ops.size());
+        return trace.describe(ops.size());
     }
 
-    private void run(List<Op> ops) {
+    private void runFailingTrace(List<Op> ops) {
         Twin twin = new Twin(bounds, design, compare, Observer.NONE);
         for (Op op : ops) {
             if (passes(twin, op)) {
@@ -81,12 +90,12 @@ final class SuspectLines {
     private void recordPassing(Op op) {
         if (kind.isInstance(Raced.without(op)) && !ran.isEmpty()) {
             inSomePass.or(ran);
-            if (passing) {
+            if (hasPassingStep) {
                 inEveryPass.and(ran);
             } else {
                 inEveryPass.or(ran);
             }
-            passing = true;
+            hasPassingStep = true;
         }
     }
 
@@ -106,21 +115,21 @@ final class SuspectLines {
         }
     }
 
-    private List<String> lines(int step) {
+    private List<String> describe(int step) {
         BitSet onlyInFailure = (BitSet) suspect.clone();
         onlyInFailure.andNot(inSomePass);
         BitSet missing = (BitSet) inEveryPass.clone();
         missing.andNot(suspect);
         List<String> lines = new ArrayList<>();
-        add(
+        addSection(
                 lines,
-                "C that ran at step " + step + (passing ? ", but in no passing step of this kind" : ""),
+                "C that ran at step " + step + (hasPassingStep ? ", but in no passing step of this kind" : ""),
                 onlyInFailure);
-        add(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
+        addSection(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
         return lines;
     }
 
-    private void add(List<String> lines, String title, BitSet numbers) {
+    private void addSection(List<String> lines, String title, BitSet numbers) {
         if (!numbers.isEmpty()) {
             lines.add(title);
             numbers.stream().mapToObj(number -> "  " + compiler.line(number)).forEach(lines::add);

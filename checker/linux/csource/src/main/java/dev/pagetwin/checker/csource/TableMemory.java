@@ -8,13 +8,18 @@ import run.endive.wasm.types.DataSegment;
 import run.endive.wasm.types.MemoryLimits;
 
 /**
- * WebAssembly memory that forwards accesses from {@link #TABLES} upwards to the model's 64-bit PTEs, in program order.
- * Tag stores map their {@code struct page} array there instead.
+ * The memory of a sandbox in which the C code works directly on the model's page tables.
+ *
+ * <p>Addresses below {@link #TABLES} are ordinary WebAssembly memory. Each access from there upwards is forwarded to an
+ * {@link Entries}, as a read or write of a 64-bit word, in program order. For page table code these words are the
+ * model's PTEs. Tag stores map their {@code struct page} array there instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {
     /** Must match the address in the C export wrappers. */
     static final int TABLES = 0x60000000;
+
+    private static final long WHOLE_WORD = -1;
 
     /** The backing store of the forwarded range. */
     interface Entries {
@@ -34,83 +39,93 @@ final class TableMemory implements Memory {
     }
 
     /** @throws Unsupported if an access of this size would span two words */
-    private static void requireOneWord(int at, int bytes) {
-        if ((at & 7) + bytes > Long.BYTES) {
+    private static void requireOneWord(int address, int bytes) {
+        if (address % Long.BYTES + bytes > Long.BYTES) {
             throw new Unsupported("an unaligned access to a PTE or to struct page");
         }
     }
 
-    private long part(int at, int bytes) {
-        requireOneWord(at, bytes);
-        return entries.read(at - TABLES >> 3) >>> 8 * (at & 7);
+    /** Reads the forwarded word that has this address, shifted so that the addressed byte is the lowest. */
+    private long readForwarded(int address, int bytes) {
+        requireOneWord(address, bytes);
+        return entries.read(wordIndex(address)) >>> bitOffset(address);
     }
 
-    private void put(int at, long value, long mask) {
-        requireOneWord(at, Long.bitCount(mask) / Byte.SIZE);
-        int index = at - TABLES >> 3;
-        int shift = 8 * (at & 7);
-        long kept = mask == -1 ? 0 : entries.read(index) & ~(mask << shift);
-        entries.write(index, kept | (value & mask) << shift);
+    /** Writes the bits of {@code value} that {@code mask} selects. Only a partial write reads the old word. */
+    private void writeForwarded(int address, long value, long mask) {
+        requireOneWord(address, Long.bitCount(mask) / Byte.SIZE);
+        int index = wordIndex(address);
+        int shift = bitOffset(address);
+        long keptBits = mask == WHOLE_WORD ? 0 : entries.read(index) & ~(mask << shift);
+        entries.write(index, keptBits | ((value & mask) << shift));
     }
 
-    @Override
-    public long readLong(int at) {
-        return at < TABLES ? ram.readLong(at) : part(at, Long.BYTES);
+    private static int wordIndex(int address) {
+        return (address - TABLES) / Long.BYTES;
     }
 
-    @Override
-    public int readInt(int at) {
-        return at < TABLES ? ram.readInt(at) : (int) part(at, Integer.BYTES);
-    }
-
-    @Override
-    public short readShort(int at) {
-        return at < TABLES ? ram.readShort(at) : (short) part(at, Short.BYTES);
+    private static int bitOffset(int address) {
+        return Byte.SIZE * (address % Long.BYTES);
     }
 
     @Override
-    public long readU16(int at) {
-        return at < TABLES ? ram.readU16(at) : part(at, Short.BYTES) & 0xffff;
+    public long readLong(int address) {
+        return address < TABLES ? ram.readLong(address) : readForwarded(address, Long.BYTES);
     }
 
     @Override
-    public byte read(int at) {
-        return at < TABLES ? ram.read(at) : (byte) part(at, Byte.BYTES);
+    public int readInt(int address) {
+        return address < TABLES ? ram.readInt(address) : (int) readForwarded(address, Integer.BYTES);
     }
 
     @Override
-    public void writeLong(int at, long value) {
-        if (at < TABLES) {
-            ram.writeLong(at, value);
+    public short readShort(int address) {
+        return address < TABLES ? ram.readShort(address) : (short) readForwarded(address, Short.BYTES);
+    }
+
+    @Override
+    public long readU16(int address) {
+        return address < TABLES ? ram.readU16(address) : readForwarded(address, Short.BYTES) & 0xffff;
+    }
+
+    @Override
+    public byte read(int address) {
+        return address < TABLES ? ram.read(address) : (byte) readForwarded(address, Byte.BYTES);
+    }
+
+    @Override
+    public void writeLong(int address, long value) {
+        if (address < TABLES) {
+            ram.writeLong(address, value);
         } else {
-            put(at, value, -1);
+            writeForwarded(address, value, WHOLE_WORD);
         }
     }
 
     @Override
-    public void writeI32(int at, int value) {
-        if (at < TABLES) {
-            ram.writeI32(at, value);
+    public void writeI32(int address, int value) {
+        if (address < TABLES) {
+            ram.writeI32(address, value);
         } else {
-            put(at, value, 0xffffffffL);
+            writeForwarded(address, value, 0xffffffffL);
         }
     }
 
     @Override
-    public void writeShort(int at, short value) {
-        if (at < TABLES) {
-            ram.writeShort(at, value);
+    public void writeShort(int address, short value) {
+        if (address < TABLES) {
+            ram.writeShort(address, value);
         } else {
-            put(at, value, 0xffff);
+            writeForwarded(address, value, 0xffff);
         }
     }
 
     @Override
-    public void writeByte(int at, byte value) {
-        if (at < TABLES) {
-            ram.writeByte(at, value);
+    public void writeByte(int address, byte value) {
+        if (address < TABLES) {
+            ram.writeByte(address, value);
         } else {
-            put(at, value, 0xff);
+            writeForwarded(address, value, 0xff);
         }
     }
 
@@ -172,43 +187,43 @@ final class TableMemory implements Memory {
     }
 
     @Override
-    public void write(int at, byte[] data, int offset, int size) {
-        ram.write(at, data, offset, size);
+    public void write(int address, byte[] data, int offset, int size) {
+        ram.write(address, data, offset, size);
     }
 
     @Override
-    public byte[] readBytes(int at, int size) {
-        return ram.readBytes(at, size);
+    public byte[] readBytes(int address, int size) {
+        return ram.readBytes(address, size);
     }
 
     @Override
-    public void writeF32(int at, float value) {
-        ram.writeF32(at, value);
+    public void writeF32(int address, float value) {
+        ram.writeF32(address, value);
     }
 
     @Override
-    public long readF32(int at) {
-        return ram.readF32(at);
+    public long readF32(int address) {
+        return ram.readF32(address);
     }
 
     @Override
-    public float readFloat(int at) {
-        return ram.readFloat(at);
+    public float readFloat(int address) {
+        return ram.readFloat(address);
     }
 
     @Override
-    public void writeF64(int at, double value) {
-        ram.writeF64(at, value);
+    public void writeF64(int address, double value) {
+        ram.writeF64(address, value);
     }
 
     @Override
-    public double readDouble(int at) {
-        return ram.readDouble(at);
+    public double readDouble(int address) {
+        return ram.readDouble(address);
     }
 
     @Override
-    public long readF64(int at) {
-        return ram.readF64(at);
+    public long readF64(int address) {
+        return ram.readF64(address);
     }
 
     @Override

@@ -18,38 +18,46 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Accesses the model's PTEs through the kernel's own {@code contpte.c} and {@code asm/pgtable.h}. As in the Java
- * version, each accessor includes the caller's TLB flush of the requested PTEs.
+ * Implements the model's page table accessors with the kernel's own {@code contpte.c} and {@code asm/pgtable.h}, which
+ * run in a WebAssembly sandbox.
+ *
+ * <p>Each accessor calls the C function of the same purpose. When the C code reads or writes a PTE, {@link TableMemory}
+ * forwards the access to {@link #read} or {@link #write}. The C code sees the PTEs of all address spaces as one array,
+ * with the index {@code mm * PTES_PER_MM + va}. Atomic operations, TLB flushes and questions about the CPU arrive as
+ * calls of imported functions.
+ *
+ * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. Here each accessor
+ * includes that flush, as in the Java version.
  */
 final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** PTEs per address space, and the number of address spaces. Both must match the C export wrappers. */
-    private static final int STRIDE = 1 << 16;
+    private static final int PTES_PER_MM = 1 << 16;
 
-    private static final int MMS = 64;
+    private static final int MAX_MMS = 64;
 
     /** The virtual page number at which each address space starts. */
-    private static final int USER = 0x40000000 >> 12;
+    private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
 
-    private static final int PAGES = 3;
+    private static final int WASM_PAGES = 3;
 
     /** {@code CONT_PTES} with 4 KB pages. */
-    private static final int REAL_BLOCK = 16;
+    private static final int REAL_CONT_PTES = 16;
 
     private final SourceCoverage coverage;
     private final WasmInstance instance;
     private final WasmInstance.Export get;
     private final WasmInstance.Export getLockless;
-    private final WasmInstance.Export set;
+    private final WasmInstance.Export setPtes;
     private final WasmInstance.Export clear;
-    private final WasmInstance.Export clearAll;
-    private final WasmInstance.Export take;
-    private final WasmInstance.Export takeAll;
-    private final WasmInstance.Export wrprotect;
-    private final WasmInstance.Export access;
-    private final WasmInstance.Export clean;
-    private final WasmInstance.Export age;
-    private final WasmInstance.Export startProtect;
-    private final WasmInstance.Export commitProtect;
+    private final WasmInstance.Export clearFullPtes;
+    private final WasmInstance.Export getAndClear;
+    private final WasmInstance.Export getAndClearFullPtes;
+    private final WasmInstance.Export wrprotectPtes;
+    private final WasmInstance.Export setAccessFlags;
+    private final WasmInstance.Export clearYoungDirtyPtes;
+    private final WasmInstance.Export clearFlushYoungPtes;
+    private final WasmInstance.Export modifyProtStartPtes;
+    private final WasmInstance.Export modifyProtCommitPtes;
 
     /** The imports that the Java host implements. */
     static Set<String> knownImports() {
@@ -73,91 +81,96 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(cont));
     }
 
-    /** The CPUs that the compiled code can tell apart. */
+    /** The CPUs to test on. CPUs with a relaxed break-before-make rule are included only if the code asks for it. */
     static List<Cpu> cpus(SourceCompiler compiler) {
-        return compiler.code(defines(REAL_BLOCK)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
+        return compiler.code(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @SuppressWarnings("nullness") // no callback runs before construction completes
     TablesInC(SourceCompiler compiler, SourceCoverage coverage, Geometry geometry, Frames frames, ArchHooks arch) {
         super(geometry, frames, arch);
         this.coverage = coverage;
-        if (geometry.mms() > MMS || geometry.vas() > STRIDE) {
+        if (geometry.mms() > MAX_MMS || geometry.vas() > PTES_PER_MM) {
             throw new IllegalArgumentException(
-                    "the C shim supports " + MMS + " address spaces of " + STRIDE + " pages");
+                    "the C shim supports " + MAX_MMS + " address spaces of " + PTES_PER_MM + " pages");
         }
-        Map<String, WasmInstance.ImportHandler> answers = kernelImports(frames, arch);
-        answers.putAll(hardwareImports());
-        instance = compiler.sandbox(defines(geometry.cont()), PAGES, answers, limits -> new TableMemory(limits, this));
+        Map<String, WasmInstance.ImportHandler> handlers = kernelImports(frames, arch);
+        handlers.putAll(hardwareImports());
+        instance = compiler.sandbox(defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
         get = instance.export("get");
         getLockless = instance.export("get_lockless");
-        set = instance.export("set_ptes");
+        setPtes = instance.export("set_ptes");
         clear = instance.export("clear");
-        clearAll = instance.export("clear_full_ptes");
-        take = instance.export("get_and_clear");
-        takeAll = instance.export("get_and_clear_full_ptes");
-        wrprotect = instance.export("wrprotect_ptes");
-        access = instance.export("set_access_flags");
-        clean = instance.export("clear_young_dirty_ptes");
-        age = instance.export("clear_flush_young_ptes");
-        startProtect = instance.export("modify_prot_start_ptes");
-        commitProtect = instance.export("modify_prot_commit_ptes");
+        clearFullPtes = instance.export("clear_full_ptes");
+        getAndClear = instance.export("get_and_clear");
+        getAndClearFullPtes = instance.export("get_and_clear_full_ptes");
+        wrprotectPtes = instance.export("wrprotect_ptes");
+        setAccessFlags = instance.export("set_access_flags");
+        clearYoungDirtyPtes = instance.export("clear_young_dirty_ptes");
+        clearFlushYoungPtes = instance.export("clear_flush_young_ptes");
+        modifyProtStartPtes = instance.export("modify_prot_start_ptes");
+        modifyProtCommitPtes = instance.export("modify_prot_commit_ptes");
     }
 
+    /** The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion. */
     private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
-        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        answers.put("wrong", a -> {
-            throw new Trap(stringAt(a[0]));
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("wrong", args -> {
+            throw new Trap(stringAt(args[0]));
         });
-        answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
-        answers.put("unmodelled", a -> {
-            throw new Unsupported(stringAt(a[0]));
+        handlers.put("unmodelled", args -> {
+            throw new Unsupported(stringAt(args[0]));
         });
-        answers.put("sync_tags", a -> {
+        handlers.put("sync_tags", args -> {
             coverage.substituted(Substitution.TAGS_BEFORE_SET);
-            for (int i = 0; i < a[1]; i++) {
-                arch.setPte(
-                        0,
-                        Ids.vpn(0),
-                        PteCodec.present(Ids.pfn((int) a[0] + i), Prot.RW, /* tagged= */ true, /* dirty= */ false));
+            int firstPfn = (int) args[0];
+            long count = args[1];
+            for (int i = 0; i < count; i++) {
+                long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
+                arch.setPte(0, Ids.vpn(0), pte);
             }
             return 0;
         });
-        answers.put("folio_head", a -> frames.head(Ids.pfn((int) a[0])));
-        answers.put("folio_nr_pages", a -> frames.pages(Ids.pfn((int) a[0])));
-        return answers;
+        handlers.put("folio_head", args -> frames.head(Ids.pfn((int) args[0])));
+        handlers.put("folio_nr_pages", args -> frames.pages(Ids.pfn((int) args[0])));
+        return handlers;
     }
 
+    /** The imports that stand for instructions and features of the CPU. */
     private Map<String, WasmInstance.ImportHandler> hardwareImports() {
-        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        answers.put("xchg", a -> {
-            int index = indexForAtomic(a[0], a[2]);
-            return exchange(index / STRIDE, index % STRIDE, a[1]);
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        handlers.put("xchg", args -> {
+            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
+            return exchange(index / PTES_PER_MM, index % PTES_PER_MM, args[1]);
         });
-        answers.put("cmpxchg", a -> {
-            int index = indexForAtomic(a[0], a[3]);
-            return compareAndExchange(index / STRIDE, index % STRIDE, a[1], a[2]);
+        handlers.put("cmpxchg", args -> {
+            int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
+            return compareAndExchange(index / PTES_PER_MM, index % PTES_PER_MM, args[1], args[2]);
         });
-        answers.put("flushed", a -> {
-            flush((int) a[0], (int) a[1] - USER, (int) a[2], /* local= */ a[3] != 0, /* devices= */ a[4] != 0);
+        handlers.put("flushed", args -> {
+            int mm = (int) args[0];
+            int va = (int) args[1] - FIRST_USER_PAGE;
+            int count = (int) args[2];
+            flush(mm, va, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
             return 0;
         });
-        answers.put("has_bbml3", a -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
-        answers.put("manages_dirty", a -> cpu().managesDirty() ? 1 : 0);
-        answers.put("feature", a -> {
-            coverage.askedForFeature(stringAt(a[0]), stringAt(a[1]), /* present= */ a[2] != 0);
-            return a[2];
+        handlers.put("has_bbml3", args -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
+        handlers.put("manages_dirty", args -> cpu().managesDirty() ? 1 : 0);
+        handlers.put("feature", args -> {
+            coverage.askedForFeature(stringAt(args[0]), stringAt(args[1]), /* present= */ args[2] != 0);
+            return args[2];
         });
-        return answers;
+        return handlers;
     }
 
     private String stringAt(long address) {
         return instance.memory().readCString((int) address);
     }
 
-    /** A flush may cover more than the model's small address space. */
+    /** Passes a TLB flush of the C code to the model, cut to the model's small address space. */
     private void flush(int mm, int va, int count, boolean local, boolean devices) {
         int first = Math.max(va, 0);
         int pages = Math.min(va + count, vas()) - first;
@@ -176,24 +189,24 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** @throws Trap if the index is outside the page tables */
     @Override
     public long read(int index) {
-        return word(checked(index) / STRIDE, index % STRIDE);
+        return word(checkedIndex(index) / PTES_PER_MM, index % PTES_PER_MM);
     }
 
     /** @throws Trap if the index is outside the page tables */
     @Override
     public void write(int index, long value) {
-        write(checked(index) / STRIDE, index % STRIDE, value);
+        write(checkedIndex(index) / PTES_PER_MM, index % PTES_PER_MM, value);
     }
 
     private int indexForAtomic(long address, long size) {
         if (address < TableMemory.TABLES || size != Long.BYTES) {
             throw new Unsupported("an atomic access to something other than a whole PTE");
         }
-        return checked((int) (address - TableMemory.TABLES) / Long.BYTES);
+        return checkedIndex((int) (address - TableMemory.TABLES) / Long.BYTES);
     }
 
-    private int checked(int index) {
-        if (index % STRIDE >= vas() || at(index / STRIDE, index % STRIDE) >= words().length) {
+    private int checkedIndex(int index) {
+        if (index % PTES_PER_MM >= vas() || at(index / PTES_PER_MM, index % PTES_PER_MM) >= words().length) {
             throw new Trap("accesses a PTE outside the page tables");
         }
         return index;
@@ -201,6 +214,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     // ---- the accessors
 
+    /** Does the TLB flush that the accessor's caller would do in Linux. */
     private void flushAsCaller(int mm, int va, int count) {
         coverage.substituted(Substitution.CALLERS_FLUSH);
         flushed(mm, va, count);
@@ -227,30 +241,33 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             coverage.substituted(Substitution.CLEAR_BEFORE_SET);
             getAndClear(mm, va);
         }
-        set.call(mm, va, pte, 1);
+        setPtes.call(mm, va, pte, 1);
         flushAsCaller(mm, va, 1);
     }
 
     @Override
     public void setAll(int mm, @VpnNo int va, long pte, int count) {
-        set.call(mm, va, pte, count);
+        setPtes.call(mm, va, pte, count);
     }
 
     @Override
     public long getAndClear(int mm, @VpnNo int va) {
-        long pte = take.call(mm, va);
+        long pte = getAndClear.call(mm, va);
         flushAsCaller(mm, va, 1);
         return PteCodec.canonical(pte);
     }
 
     @Override
     public long getAndClearAll(int mm, @VpnNo int va, int count) {
-        long pte = cpu().managesDirty() ? takeAll.call(mm, va, count) : readThenClear(mm, va, count);
+        long pte = cpu().managesDirty() ? getAndClearFullPtes.call(mm, va, count) : readThenClear(mm, va, count);
         flushAsCaller(mm, va, count);
         return PteCodec.canonical(pte);
     }
 
-    /** The model always wants the flags, so {@code clear_full_ptes} is tested on the CPUs that never change them. */
+    /**
+     * Reads the young and dirty flags, and then calls {@code clear_full_ptes}, which returns nothing. The model always
+     * needs the flags, so this is the only way to test that function. It is safe only on a CPU that never changes them.
+     */
     private long readThenClear(int mm, @VpnNo int va, int count) {
         coverage.substituted(Substitution.FLAGS_BEFORE_CLEAR);
         long pte = get(mm, va);
@@ -258,37 +275,37 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             pte = PteCodec.withFlagsOf(pte, word(mm, i));
         }
         pte = PteCodec.withFlagsOf(pte, get(mm, Ids.vpn(va + count - 1)));
-        clearAll.call(mm, va, count);
+        clearFullPtes.call(mm, va, count);
         return pte;
     }
 
     @Override
     public void wrprotectAll(int mm, @VpnNo int va, int count) {
-        wrprotect.call(mm, va, count);
+        wrprotectPtes.call(mm, va, count);
         flushAsCaller(mm, va, count);
     }
 
     @Override
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         coverage.substituted(Substitution.ACCESS_FLAGS_RESULT);
-        access.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
+        setAccessFlags.call(mm, va, pte, PteCodec.isDirty(pte) ? 1 : 0);
         flushAsCaller(mm, va, 1);
     }
 
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
-        clean.call(mm, va, count, flags);
+        clearYoungDirtyPtes.call(mm, va, count, flags);
         flushAsCaller(mm, va, count);
     }
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
-        checkingYoung(mm, va, count, () -> age.call(mm, va, count) != 0);
+        checkingYoung(mm, va, count, () -> clearFlushYoungPtes.call(mm, va, count) != 0);
     }
 
     @Override
     public long modifyProtStart(int mm, @VpnNo int va, int count) {
-        long pte = startProtect.call(mm, va, count);
+        long pte = modifyProtStartPtes.call(mm, va, count);
         flushAsCaller(mm, va, count);
         return PteCodec.canonical(pte);
     }
@@ -296,7 +313,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     @Override
     public void modifyProtCommit(int mm, @VpnNo int va, long oldPte, long newPte, int count) {
         // Linux derives the new PTE with pte_modify, which keeps PTE_CONT.
-        commitProtect.call(mm, va, oldPte, PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte, count);
+        modifyProtCommitPtes.call(mm, va, oldPte, PteCodec.isCont(oldPte) ? PteCodec.withCont(newPte) : newPte, count);
         flushAsCaller(mm, va, count);
     }
 }

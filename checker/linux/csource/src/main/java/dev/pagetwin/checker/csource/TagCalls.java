@@ -22,10 +22,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import run.endive.runtime.Memory;
 
 /**
- * Calls the user's MTE functions and implements the kernel functions that they call back.
+ * The bridge between the model and the user's C code for MTE tags, which runs in a WebAssembly sandbox.
+ * {@link StoreInC} and {@link PagesInC} call the C functions through this class. The C code calls back into it for
+ * allocations, locks, page flags and the tags of pages.
  *
- * <p>C sees full-size pages, so each granule of the model stands for a run of granules. Two scratch pages lie outside
- * the model: saving from {@link #SOURCE} sets a slot's saved tags, and restoring to {@link #SCRATCH} reads them.
+ * <p>A page of the model has only a few granules (the units that carry one tag), but the C code sees a page of full
+ * size. So each granule of the model stands for a run of granules in C. On both sides a byte holds two tags.
+ *
+ * <p>The checker cannot look into the C code's data structures. It uses two scratch pages outside the model instead:
+ * saving the page {@link #SOURCE} sets a slot's saved tags, and restoring to the page {@link #SCRATCH} reads them.
  */
 final class TagCalls {
     /** The packed tags of a 4K page, which is the smallest that kernel code expects. */
@@ -34,11 +39,12 @@ final class TagCalls {
     /** The position of the swap type in the stubs' {@code swp_entry_t}. */
     private static final int SWAP_TYPE_SHIFT = 26;
 
+    /** The PFNs of the two scratch pages. */
     static final int SCRATCH = 0xfffff;
     static final int SOURCE = 0xffffe;
 
-    /** The heap at boot, and no lock orders. */
-    private static final long[] START = {0, 1};
+    /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
+    private static final long[] INITIAL_STATE = {0, 1};
 
     private static final List<PageFlag> FLAGS = List.of(PageFlag.values());
     /** Heap bytes for whatever the C allocates besides saved tags. */
@@ -62,36 +68,37 @@ final class TagCalls {
     private final LocksInC locks;
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
     private final WasmInstance sandbox;
-    private final boolean copies;
-    private final boolean syncs;
+    private final boolean hasCopyHighpage;
+    private final boolean hasSyncTags;
 
     /** Up to Linux 6.3, {@code mte_sync_tags} also restores tags when the PTE is set. */
     private final boolean syncRestores;
 
     /** Buffers for a page's tags in the model's layout and in the C layout. */
-    private final byte[] packed;
+    private final byte[] modelTags;
 
-    private final byte[] spread;
+    private final byte[] fullPageTags;
 
     /** The tags of the scratch pages {@link #SOURCE} and {@link #SCRATCH}. */
-    private final byte[] source;
+    private final byte[] sourceTags;
 
-    private final byte[] ghost;
-    private boolean ghostHas;
+    private final byte[] scratchTags;
+    private boolean scratchWasRestored;
 
     /** Pages with PG_mte_lock taken but PG_mte_tagged not yet set. */
-    private final BitSet locked = new BitSet();
+    private final BitSet tagLockedPages = new BitSet();
 
     /** The snapshot of the C state after the last call that may have changed it. */
-    private long[] state = START;
+    private long[] state = INITIAL_STATE;
 
     /** Whether an allocation has been made to fail, and the running hook has not warned of it yet. */
     private boolean mayWarn;
 
-    private Hook hook = Hook.NONE;
-    private int head;
+    private Hook runningHook = Hook.NONE;
+    /** The folio of the running swap hook: its first PFN, its first swap slot and its number of pages. */
+    private int folioHead;
     private @SlotNo int slot = Ids.slot(0);
-    private int pages = 1;
+    private int folioPages = 1;
 
     /** The imports that the Java host implements. */
     static Set<String> knownImports() {
@@ -150,50 +157,52 @@ final class TagCalls {
     TagCalls(SourceCompiler compiler, ArchEnv env) {
         this.env = env;
         this.coverage = compiler.coverage();
-        this.copies = compiler.functions().containsKey("copy_highpage");
+        this.hasCopyHighpage = compiler.functions().containsKey("copy_highpage");
         String sync = compiler.functions().get("mte_sync_tags");
-        this.syncs = sync != null;
+        this.hasSyncTags = sync != null;
         this.syncRestores = sync != null && Shim.hasOldPteArgument(sync);
-        this.packed = new byte[env.geometry().tagBytes()];
-        this.source = new byte[packed.length];
-        this.ghost = new byte[packed.length];
-        this.spread = new byte[tagBytes(env.geometry())];
-        Map<String, WasmInstance.ImportHandler> answers = new HashMap<>();
-        answers.put("alloc", a -> alloc((int) a[0], a[1] != 0));
-        answers.put("free", a -> free((int) a[0]));
-        answers.put("wrong", a -> trap((int) a[0]));
-        answers.put("warn", a -> warn((int) a[0]));
-        answers.put("node_fails", a -> nodeFails() ? 1 : 0);
-        answers.put("lock", a -> lock((int) a[0], (int) a[1], (int) a[2]));
-        answers.put("unlock", a -> locks().unlock((int) a[0], (int) a[1]));
-        answers.put("done", a -> endHook());
-        answers.put("__ubsan_handle_type_mismatch_v1_abort", a -> {
+        this.modelTags = new byte[env.geometry().tagBytes()];
+        this.sourceTags = new byte[modelTags.length];
+        this.scratchTags = new byte[modelTags.length];
+        this.fullPageTags = new byte[tagBytes(env.geometry())];
+        Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
+        // Each handler implements a function that the stubs import. "wrong" reports a failed assertion, and "done" is
+        // called at the end of each hook.
+        handlers.put("alloc", args -> alloc((int) args[0], /* mayFail= */ args[1] != 0));
+        handlers.put("free", args -> free((int) args[0]));
+        handlers.put("wrong", args -> trap((int) args[0]));
+        handlers.put("warn", args -> warn((int) args[0]));
+        handlers.put("node_fails", args -> xarrayNodeAllocationFails() ? 1 : 0);
+        handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]));
+        handlers.put("unlock", args -> locks().unlock((int) args[0], (int) args[1]));
+        handlers.put("done", args -> endHook());
+        handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
-        answers.put("swap_entry", a -> swapEntryOf((int) a[0]));
-        answers.put("folio_head", a -> isInFolio((int) a[0]) ? head : env.folioHead(Ids.pfn((int) a[0])));
-        answers.put("folio_nr_pages", a -> isInFolio((int) a[0]) ? pages : env.folioPages(Ids.pfn((int) a[0])));
-        answers.put("page_flag", a -> pageFlag((int) a[0], flag((int) a[1])) ? 1 : 0);
-        answers.put("flag_after_restore", a -> {
+        handlers.put("swap_entry", args -> swapEntryOf((int) args[0]));
+        handlers.put("folio_head", args -> isInFolio((int) args[0]) ? folioHead : env.folioHead(Ids.pfn((int) args[0])));
+        handlers.put("folio_nr_pages", args -> isInFolio((int) args[0]) ? folioPages : env.folioPages(Ids.pfn((int) args[0])));
+        handlers.put("page_flag", args -> pageFlag((int) args[0], flagOfBit((int) args[1])) ? 1 : 0);
+        handlers.put("flag_after_restore", args -> {
             substituted(Substitution.FLAG_AFTER_RESTORE);
-            return setTagged((int) a[0]);
+            return setTagged((int) args[0]);
         });
-        answers.put("set_tagged", a -> setTagged((int) a[0]));
-        answers.put("try_lock", a -> tryLock((int) a[0]));
-        answers.put("own_lock", a -> {
+        handlers.put("set_tagged", args -> setTagged((int) args[0]));
+        handlers.put("try_lock", args -> tryLock((int) args[0]));
+        handlers.put("own_lock", args -> {
             env.ownLockTaken();
             return 0;
         });
-        answers.put("read_tags", a -> readTags((int) a[0], (int) a[1]));
-        answers.put("write_tags", a -> writeTags((int) a[0], (int) a[1]));
-        answers.put("zero_tags", a -> zeroTags((int) a[0]));
-        answers.put("copy_tags", a -> {
-            env.copyTags(Ids.pfn((int) a[0]), Ids.pfn((int) a[1]));
+        handlers.put("read_tags", args -> readTags((int) args[0], (int) args[1]));
+        handlers.put("write_tags", args -> writeTags((int) args[0], (int) args[1]));
+        handlers.put("zero_tags", args -> zeroTags((int) args[0]));
+        handlers.put("copy_tags", args -> {
+            env.copyTags(Ids.pfn((int) args[0]), Ids.pfn((int) args[1]));
             return 0;
         });
         int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
         this.sandbox = compiler.sandbox(
-                defines(env.geometry()), wasmPages, answers, limits -> new TableMemory(limits, memMap()));
+                defines(env.geometry()), wasmPages, handlers, limits -> new TableMemory(limits, memMap()));
         this.locks = new LocksInC(sandbox.memory()::readCString);
         this.heap = new Heap(
                 sandbox.memory(),
@@ -216,10 +225,10 @@ final class TagCalls {
         /** @throws Unsupported if the word is not {@code folio->swap} of the folio passed in */
         @Override
         public long read(int index) {
-            if (hook == Hook.NONE || index != head * PAGE_WORDS + SWAP_WORD) {
+            if (runningHook == Hook.NONE || index != folioHead * PAGE_WORDS + SWAP_WORD) {
                 throw new Unsupported("reads struct page, where only folio->swap of the folio passed in is modelled");
             }
-            return swapEntryOf(head);
+            return swapEntryOf(folioHead);
         }
 
         /** @throws Unsupported always: writes to {@code struct page} are not modelled */
@@ -229,33 +238,33 @@ final class TagCalls {
         }
     }
 
-    /** The checker's own calls on the scratch pages do not count. */
+    /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
     private void substituted(Substitution substitution) {
-        if (hook == Hook.NONE || head != SCRATCH && head != SOURCE) {
+        if (runningHook == Hook.NONE || folioHead != SCRATCH && folioHead != SOURCE) {
             coverage.substituted(substitution);
         }
     }
 
     /** Whether a page belongs to the folio of the running swap hook. */
     private boolean isInFolio(int pfn) {
-        return hook != Hook.NONE && pfn >= head && pfn < head + pages;
+        return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
     }
 
     private long swapEntryOf(int pfn) {
-        if (hook == Hook.NONE) {
+        if (runningHook == Hook.NONE) {
             throw new Unsupported("reads the swap entry of a page, which is only modelled in a save or a restore");
         }
         if (!isInFolio(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
-        if (hook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
+        if (runningHook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
             substituted(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
-        return swapEntry(Ids.slot(slot + pfn - head));
+        return swapEntry(Ids.slot(slot + pfn - folioHead));
     }
 
-    private boolean nodeFails() {
-        if (hook != Hook.SAVE) {
+    private boolean xarrayNodeAllocationFails() {
+        if (runningHook != Hook.SAVE) {
             substituted(Substitution.RELIABLE_ALLOCATION);
             return false;
         }
@@ -263,7 +272,7 @@ final class TagCalls {
     }
 
     private long alloc(int bytes, boolean mayFail) {
-        if (mayFail && hook != Hook.SAVE) {
+        if (mayFail && runningHook != Hook.SAVE) {
             substituted(Substitution.RELIABLE_ALLOCATION);
         }
         if (mayFail && allocationFails()) {
@@ -276,8 +285,9 @@ final class TagCalls {
         return address;
     }
 
+    /** Asks the model whether to inject an allocation failure. A save from {@link #SOURCE} never fails. */
     private boolean allocationFails() {
-        boolean fails = head != SOURCE && !env.allocTagBuffer();
+        boolean fails = folioHead != SOURCE && !env.allocTagBuffer();
         mayWarn |= fails;
         return fails;
     }
@@ -291,15 +301,16 @@ final class TagCalls {
     }
 
     /** Linux warns on purpose when it cannot store tags. Any other warning is a failure. */
-    private long warn(int text) {
+    private long warn(int messageAddress) {
         if (!mayWarn) {
-            return trap(text);
+            return trap(messageAddress);
         }
         mayWarn = false;
         substituted(Substitution.EXPECTED_WARNING);
         return 0;
     }
 
+    /** For the constructor's handlers, which cannot read the final field before it is assigned. */
     private LocksInC locks() {
         return locks;
     }
@@ -312,37 +323,39 @@ final class TagCalls {
         return locks.lock(address, how, place, /* counts= */ !sandbox.isInspecting());
     }
 
-    private long trap(int text) {
-        throw new Trap(sandbox.memory().readCString(text));
+    private long trap(int messageAddress) {
+        throw new Trap(sandbox.memory().readCString(messageAddress));
     }
 
     /** Runs the end-of-call checks while C is still on the stack, so that a failure has a location. */
     private long endHook() {
         locks.requireNoneHeld();
-        if (!locked.isEmpty()) {
+        if (!tagLockedPages.isEmpty()) {
             throw new Trap(
                     "takes PG_mte_lock without setting PG_mte_tagged: the next task to map the page waits forever");
         }
-        if (head != SCRATCH && head != SOURCE) {
+        if (folioHead != SCRATCH && folioHead != SOURCE) {
             state = locks.save(heap.save());
         }
         return 0;
     }
 
-    private long swapEntry(@SlotNo int at) {
-        return (long) env.geometry().swapDeviceOf(at) << SWAP_TYPE_SHIFT
-                | env.geometry().offsetOnDevice(at);
+    /** Encodes a slot as the stubs' {@code swp_entry_t}. */
+    private long swapEntry(@SlotNo int slotNumber) {
+        return (long) env.geometry().swapDeviceOf(slotNumber) << SWAP_TYPE_SHIFT
+                | env.geometry().offsetOnDevice(slotNumber);
     }
 
-    private static PageFlag flag(int bit) {
+    private static PageFlag flagOfBit(int bit) {
         if (bit < 0 || bit >= FLAGS.size()) {
             throw new Unsupported("tests bit " + bit + " of page->flags, which is not modelled");
         }
         return FLAGS.get(bit);
     }
 
+    /** Answers the C code's test of a page flag, and records if the answer differs from the model's flag. */
     private boolean pageFlag(int pfn, PageFlag flag) {
-        boolean answer = has(pfn, flag);
+        boolean answer = kernelHas(pfn, flag);
         if (answer != modelHas(pfn, flag)) {
             substituted(Substitution.PAGE_FLAGS);
         }
@@ -350,21 +363,22 @@ final class TagCalls {
     }
 
     /**
-     * A flag as the kernel has it during the hook. The model skips states that last for less than a step, such as the
-     * folio lock of a swap-in, and its bulk operations skip the swap cache.
+     * Returns a flag as Linux would have it during the running hook. That can differ from the model, which skips states
+     * that last for less than a step, such as the folio lock of a swap-in, and whose bulk operations skip the swap
+     * cache.
      */
-    private boolean has(int pfn, PageFlag flag) {
+    private boolean kernelHas(int pfn, PageFlag flag) {
         if (!isInFolio(pfn)) {
             return env.has(Ids.pfn(pfn), flag);
         }
         return switch (flag) {
             case LOCKED, SWAPBACKED -> true;
             case MTE_TAGGED, MTE_LOCK -> pfn == SOURCE || modelHas(pfn, flag);
-            default -> hook == Hook.SAVE ? hasAtSave(pfn, flag) : hasAtRestore(pfn, flag);
+            default -> runningHook == Hook.SAVE ? hasAtSave(pfn, flag) : hasAtRestore(pfn, flag);
         };
     }
 
-    /** Reclaim has unmapped the folio, and cleared its dirty flag for the write. */
+    /** A flag during a save. By then, reclaim has unmapped the folio and cleared its dirty flag for the write. */
     private boolean hasAtSave(int pfn, PageFlag flag) {
         return switch (flag) {
             case SWAPCACHE -> true;
@@ -375,33 +389,39 @@ final class TagCalls {
     }
 
     /**
-     * A folio that bypassed the swap cache is new. One that was read from swap is anonymous only once it was mapped.
+     * A flag during a restore. A folio that bypassed the swap cache is new, and has no flags yet. A folio that was read
+     * into the swap cache becomes anonymous only when it is first mapped.
      */
     private boolean hasAtRestore(int pfn, PageFlag flag) {
         if (pfn == SCRATCH) {
             return flag == PageFlag.SWAPCACHE;
         }
-        return modelHas(pfn, PageFlag.SWAPCACHE)
-                && modelHas(pfn, flag)
-                && (flag != PageFlag.ANON || modelHas(pfn, PageFlag.MAPPED) || modelHas(pfn, PageFlag.MTE_TAGGED));
+        if (!modelHas(pfn, PageFlag.SWAPCACHE) || !modelHas(pfn, flag)) {
+            return false;
+        }
+        if (flag == PageFlag.ANON) {
+            return modelHas(pfn, PageFlag.MAPPED) || modelHas(pfn, PageFlag.MTE_TAGGED);
+        }
+        return true;
     }
 
     private boolean modelHas(int pfn, PageFlag flag) {
         return pfn != SOURCE && pfn != SCRATCH && env.has(Ids.pfn(pfn), flag);
     }
 
+    /** Tries to take a page's {@code PG_mte_lock}. Returns 1 on success. */
     private long tryLock(int pfn) {
         if (pfn == SCRATCH) {
             return 1;
         }
         boolean taken = env.tryTagLock(Ids.pfn(pfn));
-        locked.set(pfn, taken);
+        tagLockedPages.set(pfn, taken);
         return taken ? 1 : 0;
     }
 
     private long setTagged(int pfn) {
         if (pfn != SCRATCH) {
-            locked.clear(pfn);
+            tagLockedPages.clear(pfn);
             env.setTagged(Ids.pfn(pfn));
         }
         return 0;
@@ -411,57 +431,64 @@ final class TagCalls {
 
     private long zeroTags(int pfn) {
         if (pfn == SCRATCH) {
-            Arrays.fill(ghost, (byte) 0);
+            Arrays.fill(scratchTags, (byte) 0);
         } else {
             env.zeroTags(Ids.pfn(pfn));
         }
         return 0;
     }
 
+    /** Copies a page's tags to the C buffer at address {@code to}. */
     private long readTags(int pfn, int to) {
         if (pfn == SOURCE) {
-            System.arraycopy(source, 0, packed, 0, packed.length);
+            System.arraycopy(sourceTags, 0, modelTags, 0, modelTags.length);
         } else {
-            env.readTags(Ids.pfn(pfn), packed);
+            env.readTags(Ids.pfn(pfn), modelTags);
         }
-        spread();
-        sandbox.memory().write(to, spread, 0, spread.length);
+        expandToFullPage();
+        sandbox.memory().write(to, fullPageTags, 0, fullPageTags.length);
         return 0;
     }
 
+    /**
+     * Sets a page's tags from the C buffer at address {@code from}. All granules in C that stand for one granule of the
+     * model must have the same tag, or the C code has corrupted them.
+     */
     private long writeTags(int pfn, int from) {
-        byte[] got = sandbox.memory().readBytes(from, spread.length);
+        byte[] restored = sandbox.memory().readBytes(from, fullPageTags.length);
         int granules = env.geometry().granules();
-        Arrays.fill(packed, (byte) 0);
-        for (int i = 0; i < granules; i++) {
-            int first = (int) (((long) i * 2 * got.length + granules - 1) / granules);
-            packed[i >> 1] |= (byte) (nibble(got, first) << 4 * (i & 1));
+        Arrays.fill(modelTags, (byte) 0);
+        long pageGranules = 2L * restored.length;
+        for (int granule = 0; granule < granules; granule++) {
+            int firstOfRun = (int) ((granule * pageGranules + granules - 1) / granules);
+            modelTags[granule / 2] |= (byte) (tagOf(restored, firstOfRun) << (4 * (granule % 2)));
         }
-        spread();
-        if (!Arrays.equals(got, spread)) {
+        expandToFullPage();
+        if (!Arrays.equals(restored, fullPageTags)) {
             throw new Trap("restores tags that no page had");
         }
         if (pfn == SCRATCH) {
-            System.arraycopy(packed, 0, ghost, 0, packed.length);
-            ghostHas = true;
+            System.arraycopy(modelTags, 0, scratchTags, 0, modelTags.length);
+            scratchWasRestored = true;
         } else {
-            env.writeTags(Ids.pfn(pfn), packed);
+            env.writeTags(Ids.pfn(pfn), modelTags);
         }
         return 0;
     }
 
-    private void spread() {
-        int pageGranules = 2 * spread.length;
+    /** Fills {@link #fullPageTags} by repeating each tag of {@link #modelTags}. */
+    private void expandToFullPage() {
+        int pageGranules = 2 * fullPageTags.length;
         int granules = env.geometry().granules();
-        for (int i = 0; i < spread.length; i++) {
-            int low = nibble(packed, (int) ((long) 2 * i * granules / pageGranules));
-            int high = nibble(packed, (int) ((2L * i + 1) * granules / pageGranules));
-            spread[i] = (byte) (low | high << 4);
+        for (int i = 0; i < fullPageTags.length; i++) {
+            int low = tagOf(modelTags, (int) ((long) 2 * i * granules / pageGranules));
+            int high = tagOf(modelTags, (int) ((2L * i + 1) * granules / pageGranules));
+            fullPageTags[i] = (byte) (low | high << 4);
         }
     }
 
-    private static int nibble(byte[] bytes, int granule) {
-        return bytes[granule >> 1] >> 4 * (granule & 1) & 15;
+    private static int tagOf(byte[] bytes, int granule) {
+        return (bytes[granule >> 1] >> (4 * (granule & 1))) & 0xf;
     }
 
     // ---- exports
@@ -472,14 +499,14 @@ final class TagCalls {
     }
 
     private long call(Hook running, String export, long... arguments) {
-        hook = running;
+        runningHook = running;
         mayWarn = false;
         return exports.computeIfAbsent(export, sandbox::export).call(arguments);
     }
 
     /** Calls {@code copy_highpage}. Returns false if the user's files do not define it. */
     boolean copied(@PfnNo int to, @PfnNo int from) {
-        if (!copies) {
+        if (!hasCopyHighpage) {
             return false;
         }
         call("copy_highpage", to, from);
@@ -487,11 +514,13 @@ final class TagCalls {
     }
 
     /**
-     * Calls {@code mte_sync_tags}, if defined. Where the specification initialises tags in two steps, the C code does
-     * both in the first.
+     * Calls {@code mte_sync_tags} for a PTE that is being set. Returns false if the user's files do not define it.
+     *
+     * <p>Where the specification initialises tags in two steps, the C code does both in the first, so the second step
+     * only sets the flag.
      */
     boolean synced(int mm, @VpnNo int va, long pte) {
-        if (!syncs) {
+        if (!hasSyncTags) {
             return false;
         }
         long old = env.pte(mm, va);
@@ -499,15 +528,15 @@ final class TagCalls {
         if (PteCodec.exposesTags(pte) && env.tagsLocked(PteCodec.pfn(pte))) {
             coverage.substituted(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
-        } else if (PteCodec.exposesTags(pte) || swapped && PteCodec.isValid(pte)) {
-            call(
-                    "sync_tags",
-                    pte,
-                    swapped
-                            ? 1L << 63 | (long) PteCodec.swapType(old) << SWAP_TYPE_SHIFT | PteCodec.swapOffset(old)
-                            : 0);
+        } else if (PteCodec.exposesTags(pte) || (swapped && PteCodec.isValid(pte))) {
+            call("sync_tags", pte, swapped ? swapPteForC(old) : 0);
         }
         return true;
+    }
+
+    /** Encodes a swap PTE for the export wrapper: its swap entry, with the top bit set so that it is never 0. */
+    private static long swapPteForC(long pte) {
+        return (1L << 63) | ((long) PteCodec.swapType(pte) << SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
 
     /**
@@ -515,32 +544,32 @@ final class TagCalls {
      * succeeded.
      */
     boolean prepare(int folio, @SlotNo int first, int count, int index) {
-        head = folio;
+        folioHead = folio;
         slot = first;
-        pages = count;
+        folioPages = count;
         return call(Hook.SAVE, "prepare_to_swap", folio + index) == 0;
     }
 
     /** Calls the restore hook for the page at {@code index} in a folio of {@code count} pages. */
     void restore(@SlotNo int first, int folio, int count, int index) {
-        head = folio;
+        folioHead = folio;
         slot = first;
-        pages = count;
-        @SlotNo int at = Ids.slot(first + index);
+        folioPages = count;
+        @SlotNo int slotNumber = Ids.slot(first + index);
         call(
                 Hook.RESTORE,
                 "swap_restore",
-                env.geometry().swapDeviceOf(at),
-                env.geometry().offsetOnDevice(at),
+                env.geometry().swapDeviceOf(slotNumber),
+                env.geometry().offsetOnDevice(slotNumber),
                 folio + index);
     }
 
     /** Reads the slot's saved tags, or null, without changing the C state. */
-    byte @Nullable [] peekSavedTags(@SlotNo int at) {
-        ghostHas = false;
-        heap.rollBack(() -> sandbox.inspect(() -> restore(at, SCRATCH, 1, 0)));
-        head = 0;
-        return ghostHas ? ghost.clone() : null;
+    byte @Nullable [] peekSavedTags(@SlotNo int slotNumber) {
+        scratchWasRestored = false;
+        heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, SCRATCH, 1, 0)));
+        folioHead = 0;
+        return scratchWasRestored ? scratchTags.clone() : null;
     }
 
     /** The current snapshot of the C state. */
@@ -556,15 +585,15 @@ final class TagCalls {
 
     /** Resets the C state and saves these tags, indexed by slot. Null elements are skipped. */
     void load(List<byte @Nullable []> savedTags) {
-        heap.load(locks.load(START));
-        for (int at = 0; at < savedTags.size(); at++) {
-            byte[] tags = savedTags.get(at);
+        heap.load(locks.load(INITIAL_STATE));
+        for (int slotNumber = 0; slotNumber < savedTags.size(); slotNumber++) {
+            byte[] tags = savedTags.get(slotNumber);
             if (tags != null) {
-                System.arraycopy(tags, 0, source, 0, source.length);
-                prepare(SOURCE, Ids.slot(at), 1, 0);
+                System.arraycopy(tags, 0, sourceTags, 0, sourceTags.length);
+                prepare(SOURCE, Ids.slot(slotNumber), 1, 0);
             }
         }
-        head = 0;
+        folioHead = 0;
         state = locks.save(heap.save());
     }
 }

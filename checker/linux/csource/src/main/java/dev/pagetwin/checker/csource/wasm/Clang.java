@@ -19,8 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param linker wasm-ld
  */
 public record Clang(Path clang, Path linker) {
-    private static final List<String> VERSIONS = List.of("-19", "-20", "-21", "-22", "");
-    private static final Duration LIMIT = Duration.ofMinutes(2);
+    /** The suffixes of the programs' names, in the order in which they are tried. */
+    private static final List<String> VERSION_SUFFIXES = List.of("-19", "-20", "-21", "-22", "");
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /**
      * Finds a clang with a matching wasm-ld.
@@ -28,7 +29,7 @@ public record Clang(Path clang, Path linker) {
      * @throws SourceException if the path has none of version 19 or later
      */
     public static Clang find() throws SourceException {
-        for (String version : VERSIONS) {
+        for (String version : VERSION_SUFFIXES) {
             Path clang = Subprocess.onPath("clang" + version);
             Path linker = Subprocess.onPath("wasm-ld" + version);
             if (clang != null && linker != null && (!version.isEmpty() || isSupported(clang))) {
@@ -42,7 +43,7 @@ public record Clang(Path clang, Path linker) {
     /** Whether a clang is version 19 or newer. */
     static boolean isSupported(Path clang) {
         Subprocess.Result result = new Subprocess(List.of(clang.toString(), "-dumpversion"))
-                .run(Path.of(System.getProperty("java.io.tmpdir")), LIMIT);
+                .run(Path.of(System.getProperty("java.io.tmpdir")), TIMEOUT);
         return result.succeeded() && result.out().strip().matches("(19|[2-9]\\d)\\..*");
     }
 
@@ -60,28 +61,28 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles LLVM IR.
+     * Compiles a file that was generated from a C file. With line probes, it is compiled to assembly, which gets the
+     * probes and is then assembled.
      *
-     * @param source IR written by {@link #translate}
-     * @param named the original C file
+     * @param source a copy of the C file with coverage probes, or IR written by {@link #translate}
+     * @param original the original C file
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
-    public void compile(Path source, Path named, List<String> options, @Nullable LineProbes lines, Path object)
+    public void compile(Path source, Path original, List<String> options, @Nullable LineProbes lines, Path object)
             throws SourceException {
         List<String> arguments = new ArrayList<>(options);
-        arguments.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
         if (lines == null) {
+            arguments.addAll(List.of("-g", "-c", source.toString(), "-o", object.toString()));
             run(clang, arguments, object);
             return;
         }
         Path assembly = object.resolveSibling(object.getFileName() + ".s");
-        arguments.set(arguments.size() - 4, "-S");
-        arguments.set(arguments.size() - 1, assembly.toString());
+        arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
         run(clang, arguments, object);
         try {
             int count = (int)
-                    Files.readString(named, StandardCharsets.ISO_8859_1).lines().count();
-            Files.writeString(assembly, lines.mark(Files.readString(assembly), named, count));
+                    Files.readString(original, StandardCharsets.ISO_8859_1).lines().count();
+            Files.writeString(assembly, lines.mark(Files.readString(assembly), original, count));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
@@ -128,7 +129,7 @@ public record Clang(Path clang, Path linker) {
                 "-Wimplicit-function-declaration",
                 "-Wno-error=implicit-function-declaration",
                 source.toString()));
-        return new Subprocess(command).run(scratch, LIMIT).err().lines().toList();
+        return new Subprocess(command).run(scratch, TIMEOUT).err().lines().toList();
     }
 
     /**
@@ -170,11 +171,12 @@ public record Clang(Path clang, Path linker) {
         run(linker, arguments, module);
     }
 
+    /** Runs clang or the linker in the directory of {@code output}, and throws its diagnostics if it fails. */
     private static void run(Path program, List<String> options, Path output) throws SourceException {
         List<String> command = new ArrayList<>(List.of(program.toString()));
         command.addAll(options);
         Subprocess.Result result = new Subprocess(command)
-                .run(Path.of(String.valueOf(output.toAbsolutePath().getParent())), LIMIT);
+                .run(Path.of(String.valueOf(output.toAbsolutePath().getParent())), TIMEOUT);
         if (!result.succeeded()) {
             List<String> lines = result.err().lines().toList();
             throw new SourceException(lines.isEmpty() ? List.of(program + ": " + result.errorLine()) : lines);

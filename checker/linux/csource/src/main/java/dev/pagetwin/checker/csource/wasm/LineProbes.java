@@ -7,23 +7,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Instruments clang's assembly output with a numbered probe per source line. Probes give each trap a line number
- * despite optimisation, and stop infinite loops with a step limit.
+ * Inserts a probe for each source line into clang's WebAssembly assembly. A probe is a call of {@code pt_at(number)}.
+ *
+ * <p>The probes record the current line, so that a crash has a location despite optimisation. They also mark the lines
+ * that ran, and count down a step limit that stops infinite loops. The lines of all files are numbered consecutively
+ * from 1.
  */
 public final class LineProbes {
     /** The limit on lines and loop iterations per call into C. */
     public static final int STEPS = 100_000;
 
+    /** The directive {@code .file NUMBER "DIRECTORY" "NAME"}, which numbers a source file. */
     private static final Pattern FILE = Pattern.compile("\\t\\.file\\t(\\d+) \"([^\"]*)\" \"([^\"]*)\".*");
+    /** The directive {@code .loc FILE LINE ...}, which gives the source of the instructions that follow. */
     private static final Pattern LINE = Pattern.compile("\\t\\.loc\\t(\\d+) (\\d+) .*");
     private static final Pattern INSTRUCTION = Pattern.compile("\\t[a-z].*");
     private static final Pattern LOOP = Pattern.compile("\\tloop\\b.*");
 
     /** Debug information refers to the stack pointer, but clang declares its type only if code uses it. */
-    private static final String HEAD = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
+    private static final String DECLARATIONS = "\t.functype\tpt_at (i32) -> ()\n\t.globaltype\t__stack_pointer, i32\n";
 
-    private final List<String> names = new ArrayList<>();
-    private final List<Integer> starts = new ArrayList<>(List.of(1));
+    private final List<String> fileNames = new ArrayList<>();
+    /** The probe number of line 1 of each file in {@link #fileNames}, followed by the next unused number. */
+    private final List<Integer> firstProbes = new ArrayList<>(List.of(1));
 
     /**
      * The C source of the probe runtime. Compile it uninstrumented and link it last, so that its globals follow the
@@ -58,16 +64,16 @@ public final class LineProbes {
 
     /** The highest probe number plus one. */
     public int size() {
-        return starts.get(starts.size() - 1);
+        return firstProbes.get(firstProbes.size() - 1);
     }
 
     /** A probe's location, such as {@code mteswap.c:57}; empty for 0. */
     public String place(int number) {
-        int file = names.size() - 1;
-        while (file >= 0 && starts.get(file) > number) {
+        int file = fileNames.size() - 1;
+        while (file >= 0 && firstProbes.get(file) > number) {
             file--;
         }
-        return file < 0 || number == 0 ? "" : names.get(file) + ":" + (number - starts.get(file) + 1);
+        return file < 0 || number == 0 ? "" : fileNames.get(file) + ":" + (number - firstProbes.get(file) + 1);
     }
 
     /**
@@ -75,38 +81,40 @@ public final class LineProbes {
      *
      * @param assembly output of {@code clang -S -g}
      * @param source the C file; lines from headers get no probes
-     * @param count the number of lines in the file
+     * @param lineCount the number of lines in the file
      */
-    public String mark(String assembly, Path source, int count) {
+    public String mark(String assembly, Path source, int lineCount) {
         int start = size();
-        names.add(String.valueOf(source.getFileName()));
-        starts.add(start + count);
-        StringBuilder marked = new StringBuilder(HEAD);
-        String number = "";
-        int now = 0;
-        int pendingLine = -1;
+        fileNames.add(String.valueOf(source.getFileName()));
+        firstProbes.add(start + lineCount);
+        StringBuilder marked = new StringBuilder(DECLARATIONS);
+        String fileNumber = "";
+        int currentProbe = 0;
+        // The probe to insert before the next instruction, or -1.
+        int pendingProbe = -1;
         for (String line : assembly.split("\n", -1)) {
             Matcher file = FILE.matcher(line);
             Matcher loc = LINE.matcher(line);
             if (file.matches() && isSameFile(source, file)) {
-                number = String.valueOf(file.group(1));
-            } else if (loc.matches() && number.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
-                int next = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
-                if (next != now) {
-                    pendingLine = next;
+                    fileNumber = String.valueOf(file.group(1));
+                } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
+                int probe = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
+                if (probe != currentProbe) {
+                    pendingProbe = probe;
                 }
-                now = next;
-            } else if (pendingLine >= 0 && INSTRUCTION.matcher(line).matches()) {
-                marked.append(call(pendingLine));
-                pendingLine = -1;
+                currentProbe = probe;
+            } else if (pendingProbe >= 0 && INSTRUCTION.matcher(line).matches()) {
+                marked.append(probeCall(pendingProbe));
+                pendingProbe = -1;
             }
             marked.append(line).append('\n');
             if (LOOP.matcher(line).matches()) {
-                marked.append(call(now));
+                // Each iteration counts as a step, even if the loop stays on one line.
+                marked.append(probeCall(currentProbe));
             }
             if (line.equals("\tend_function")) {
-                now = 0;
-                pendingLine = -1;
+                currentProbe = 0;
+                pendingProbe = -1;
             }
         }
         return marked.toString();
@@ -118,7 +126,7 @@ public final class LineProbes {
         return named.normalize().equals(source.toAbsolutePath().normalize());
     }
 
-    private static String call(int number) {
+    private static String probeCall(int number) {
         return "\ti32.const\t" + number + "\n\tcall\tpt_at\n";
     }
 }
