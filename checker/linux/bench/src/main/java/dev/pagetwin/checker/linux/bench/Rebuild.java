@@ -13,7 +13,12 @@ import dev.pagetwin.checker.linux.series.patch.Series;
 import dev.pagetwin.checker.linux.series.patch.SeriesReader;
 import java.nio.file.Path;
 
-/** Rebuild CACHE TREE [SERIES]: the build of {@code linux check} and nothing else, for headers.py and interrupt.sh. */
+/**
+ * A helper for the scripts headers.py and interrupt.sh. It builds the unpatched and the patched kernel as
+ * {@code linux check} does, but tests nothing, and prints how much was compiled and the patched image's path.
+ *
+ * <p>Usage: {@code Rebuild CACHE TREE [SERIES]}
+ */
 final class Rebuild {
     /** @throws Exception if the toolchain cannot be set up, the series does not apply, or a build fails */
     public static void main(String[] arguments) throws Exception {

@@ -17,7 +17,13 @@ import run.endive.runtime.Memory;
 import run.endive.wasm.WasmEngineException;
 import run.endive.wasm.types.MemoryLimits;
 
-/** An instance of a WebAssembly module. It can access only its own memory and the given imports. Not thread-safe. */
+/**
+ * A sandbox: one running instance of a {@link WasmModule}. The C code in it can access only its own memory and the
+ * imports that it is given. Not thread-safe.
+ *
+ * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}. If the module has
+ * {@link LineProbes}, each call gets a step limit, and a crash becomes a {@link Trap} that names the source line.
+ */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */
     @FunctionalInterface
@@ -43,14 +49,16 @@ public final class WasmInstance {
         long call(long... arguments);
     }
 
-    private static final long[] NOTHING = {};
+    private static final long[] NO_RESULT = {};
     private static final ImportHandler UNKNOWN = arguments -> 0;
 
     private final WasmModule code;
     private final Instance instance;
     private final @Nullable GlobalInstance stackPointer;
-    private final int steps;
-    private final int line;
+    /** The addresses of the probes' variables for the remaining steps and the current line; 0 without probes. */
+    private final int stepsAddress;
+    private final int lineAddress;
+    /** The set that receives the numbers of the executed lines, or null. */
     private @Nullable BitSet trace;
     private boolean inspecting;
 
@@ -58,22 +66,22 @@ public final class WasmInstance {
      * Instantiates a module.
      *
      * @param pages the fixed memory size, in 64 KiB pages
-     * @param answers import implementations by name; calling any other import traps
+     * @param handlers import implementations by name; calling any other import traps
      * @param memory creates the memory
      */
     public WasmInstance(
-            WasmModule code, int pages, Map<String, ImportHandler> answers, Function<MemoryLimits, Memory> memory) {
+            WasmModule code, int pages, Map<String, ImportHandler> handlers, Function<MemoryLimits, Memory> memory) {
         this.code = code;
         List<ImportFunction> host = new ArrayList<>();
         for (WasmModule.Import imported : code.imports()) {
-            ImportHandler answer = answers.getOrDefault(imported.name(), UNKNOWN);
+            ImportHandler handler = handlers.getOrDefault(imported.name(), UNKNOWN);
             boolean returns = !imported.type().returns().isEmpty();
             host.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
-                if (answer == UNKNOWN) {
+                if (handler == UNKNOWN) {
                     throw new Trap("a call of " + imported.name() + ", which is undefined");
                 }
-                long value = answer.to(arguments);
-                return returns ? new long[] {value} : NOTHING;
+                long value = handler.to(arguments);
+                return returns ? new long[] {value} : NO_RESULT;
             }));
         }
         this.instance = Instance.builder(code.module())
@@ -83,8 +91,8 @@ public final class WasmInstance {
                 .withMachineFactory(code.machine())
                 .build();
         this.stackPointer = code.has("__stack_pointer") ? instance.exports().global("__stack_pointer") : null;
-        this.steps = code.lines() == null ? 0 : address("pt_steps");
-        this.line = code.lines() == null ? 0 : address("pt_line");
+        this.stepsAddress = code.lines() == null ? 0 : address("pt_steps");
+        this.lineAddress = code.lines() == null ? 0 : address("pt_line");
     }
 
     public Memory memory() {
@@ -99,7 +107,7 @@ public final class WasmInstance {
     /** The end address of the C globals, excluding those of the line probes. */
     public int variablesEnd() {
         int end = address("__data_end");
-        return steps == 0 ? end : Math.min(end, Math.min(steps, Math.min(line, address("pt_ran"))));
+        return stepsAddress == 0 ? end : Math.min(end, Math.min(stepsAddress, Math.min(lineAddress, address("pt_ran"))));
     }
 
     /** An exported function. The host may call it while another call is suspended in an import or a memory access. */
@@ -108,13 +116,16 @@ public final class WasmInstance {
         return arguments -> call(function, arguments);
     }
 
-    /** However the call ends, a suspended one gets back its stack pointer and its remaining steps. */
+    /**
+     * Calls a C function with a fresh step limit. The call may be nested in another one, so the outer call's stack
+     * pointer and remaining steps are restored however this one ends.
+     */
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
         int outerSteps = 0;
-        if (steps != 0) {
-            outerSteps = memory().readInt(steps);
-            memory().writeI32(steps, LineProbes.STEPS);
+        if (stepsAddress != 0) {
+            outerSteps = memory().readInt(stepsAddress);
+            memory().writeI32(stepsAddress, LineProbes.STEPS);
         }
         try {
             long[] result = function.apply(arguments);
@@ -132,32 +143,32 @@ public final class WasmInstance {
             if (stackPointer != null) {
                 stackPointer.setValue(outerStack);
             }
-            if (steps != 0) {
-                memory().writeI32(steps, outerSteps);
-                note();
+            if (stepsAddress != 0) {
+                memory().writeI32(stepsAddress, outerSteps);
+                collectExecutedLines();
             }
         }
     }
 
     /** Records executed line probes in {@code to}; null turns that off. Returns the previous set. */
     public @Nullable BitSet trace(@Nullable BitSet to) {
-        BitSet was = trace;
+        BitSet previous = trace;
         trace = to;
         if (to != null) {
-            clear();
+            clearExecutedLines();
         }
-        return was;
+        return previous;
     }
 
     /** Runs calls that only read the C's state for the checker: they count for neither trace nor coverage. */
     public void inspect(Runnable calls) {
-        BitSet was = trace(null);
+        BitSet previous = trace(null);
         inspecting = true;
         try {
             calls.run();
         } finally {
             inspecting = false;
-            trace(was);
+            trace(previous);
         }
     }
 
@@ -166,7 +177,7 @@ public final class WasmInstance {
         return inspecting;
     }
 
-    private void clear() {
+    private void clearExecutedLines() {
         int flagsAddress = address("pt_ran");
         memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
     }
@@ -176,7 +187,8 @@ public final class WasmInstance {
         return lines == null ? 0 : lines.size();
     }
 
-    private void note() {
+    /** Moves the lines that the probes have marked into the trace, if there is one. */
+    private void collectExecutedLines() {
         BitSet to = trace;
         if (to != null) {
             byte[] lineFlags = memory().readBytes(address("pt_ran"), lineCount());
@@ -185,17 +197,18 @@ public final class WasmInstance {
                     to.set(i);
                 }
             }
-            clear();
+            clearExecutedLines();
         }
     }
 
+    /** Describes a failure by its source line, its reason and the C call stack. */
     private Trap toTrap(RuntimeException e) {
         LineProbes lines = code.lines();
-        boolean endless = steps != 0 && memory().readInt(steps) == 0;
+        boolean endless = stepsAddress != 0 && memory().readInt(stepsAddress) == 0;
         String reason = endless
                 ? "did not return after " + LineProbes.STEPS + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
-        String place = lines == null ? "" : lines.place(memory().readInt(line));
+        String place = lines == null ? "" : lines.place(memory().readInt(lineAddress));
         List<String> functions = code.functions(e);
         return new Trap(
                 (place.isEmpty() ? "" : place + ": ")

@@ -17,6 +17,7 @@ import run.endive.wasm.types.FunctionType;
 
 /** A WebAssembly module, translated to Java bytecode once. Any thread may instantiate it. */
 public final class WasmModule {
+    /** The name of the Java method that a WebAssembly function was translated to. The group is the function's index. */
     private static final Pattern TRANSLATED = Pattern.compile("func_(\\d+)");
 
     private final run.endive.wasm.WasmModule module;

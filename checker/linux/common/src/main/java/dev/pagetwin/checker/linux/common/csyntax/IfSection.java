@@ -5,7 +5,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** An {@code #if} with its {@code #elif} and {@code #else} arms, in their order. */
+/**
+ * A preprocessor conditional, from {@code #if} to {@code #endif}. Its arms are the {@code #if} part and each
+ * {@code #elif} and {@code #else} part, in their order.
+ */
 public record IfSection(List<Arm> arms) {
     /**
      * The code after one directive.

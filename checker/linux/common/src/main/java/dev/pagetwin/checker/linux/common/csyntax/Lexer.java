@@ -97,7 +97,10 @@ public final class Lexer {
         return end == start + 1 && first < ASCII.length ? ASCII[first] : source.substring(start, end);
     }
 
-    /** If the token begins with one of these characters, makes those of them that directly follow a part of it. */
+    /**
+     * Extends the current token over the characters that follow it, as long as they are in {@code characters}. Does
+     * nothing unless the token also begins with one of those.
+     */
     public void joinAdjacent(String characters) {
         if (characters.indexOf(chars[start]) < 0) {
             return;
@@ -116,7 +119,9 @@ public final class Lexer {
     }
 
     private static boolean isWordPart(char c) {
-        return c >= 'a' && c <= 'z' || c == '_' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || c == '$' || c > '~';
+        boolean isLetter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+        boolean isDigit = c >= '0' && c <= '9';
+        return isLetter || isDigit || c == '_' || c == '$' || c > '~';
     }
 
     private static boolean isOneOperator(char first, char second) {

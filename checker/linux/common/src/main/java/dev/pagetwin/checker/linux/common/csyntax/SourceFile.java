@@ -11,12 +11,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** A parsed C or assembly file. */
+/**
+ * A C or assembly file, parsed without preprocessing. It is available at three levels: as {@link Token}s, as
+ * {@link Unit}s (statements, declarations, directives and braces), and as functions. A <em>word</em> is the text of a
+ * token, and lines count from 1.
+ */
 public record SourceFile(String path, List<Token> tokens, List<Unit> units, List<SourceFunction> functions) {
     private static final Pattern ASSEMBLER_MACRO = Pattern.compile("\n[ \t]*\\.macro\\s");
 
     public static SourceFile of(String path, String text) {
-        boolean assembly = path.endsWith(".S") || ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{");
+        // A header may hold assembly too. It then has assembler macros, and no C function body.
+        boolean assembly = path.endsWith(".S") || (ASSEMBLER_MACRO.matcher(text).find() && !text.contains("\n{"));
         List<Token> tokens = Token.scan(text, assembly);
         List<Unit> units = UnitParser.parse(tokens, assembly);
         return new SourceFile(path, tokens, units, functions(path, units));
@@ -30,12 +35,16 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
             String word = unit.words().get(0);
             if (unit.is(Unit.Kind.SIGNATURE) || word.startsWith("SYM_FUNC_START")) {
                 start = i;
-            } else if (start >= 0 && (unit.is(Unit.Kind.CLOSE) && unit.depth() == 1 || word.equals("SYM_FUNC_END"))) {
+            } else if (start >= 0 && (closesFunction(unit) || word.equals("SYM_FUNC_END"))) {
                 functions.add(new SourceFunction(path, name(units.get(start)), units.subList(start, i + 1)));
                 start = -1;
             }
         }
         return functions;
+    }
+
+    private static boolean closesFunction(Unit unit) {
+        return unit.is(Unit.Kind.CLOSE) && unit.depth() == 1;
     }
 
     /** Assembly functions and system calls have their name in a macro's argument. */
@@ -56,6 +65,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
                 .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
         List<String> words = new ArrayList<>();
         function.units().forEach(unit -> words.addAll(unit.words()));
+        // The list grows during this loop, so macros that macros use are added too, each only once.
         for (int i = 0; i < words.size(); i++) {
             List<Unit> definitions = unused.remove(words.get(i));
             if (definitions != null) {
@@ -71,10 +81,12 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
                 .findFirst();
     }
 
+    /** Whether a path names C or assembly source, and not a linker script. */
     public static boolean isSource(String path) {
         return path.matches(".*\\.[chS]") && !path.contains(".lds.");
     }
 
+    /** The words on the lines {@code first} to {@code last}. */
     public List<String> words(int first, int last) {
         return tokens.stream()
                 .dropWhile(token -> token.line() < first)
@@ -92,6 +104,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
+    /** Whether all units on these lines are {@link Unit#structural}. */
     public boolean structural(int first, int last) {
         return on(first, last).allMatch(i -> units.get(i).structural());
     }
@@ -103,7 +116,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
             start--;
         }
         for (int end = start; start >= 0 && end < units.size(); end++) {
-            if (units.get(end).is(Unit.Kind.CLOSE) && units.get(end).depth() == 1) {
+            if (closesFunction(units.get(end))) {
                 return end < index ? List.of() : units.subList(start, end + 1);
             }
         }

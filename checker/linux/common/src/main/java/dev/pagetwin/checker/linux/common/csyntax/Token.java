@@ -4,9 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A token of C or assembly. A directive and a line of assembly end with {@link #END}.
+ * A token of C or assembly. A directive and a line of assembly end with the extra token {@link #END}.
  *
+ * @param line its line, from 1
  * @param end the offset after its last character
+ * @param directive whether it is part of a preprocessor directive
+ * @param firstColumn whether it starts at the left margin
  */
 public record Token(String text, int line, int end, boolean directive, boolean firstColumn) {
     static final String END = "\n";
@@ -36,7 +39,7 @@ public record Token(String text, int line, int end, boolean directive, boolean f
                 String word = lexer.text();
                 directive |= tokensInLine == 0 && word.equals("#");
                 char previous = lexer.start() == 0 ? '\n' : text.charAt(lexer.start() - 1);
-                // A space after a macro's name turns its parameters into its body.
+                // "#define F (x)" differs from "#define F(x)", so the parenthesis after the name keeps its space.
                 boolean body = directive && tokensInLine == 3 && word.equals("(") && Character.isWhitespace(previous);
                 tokens.add(new Token(body ? " (" : word, line, lexer.end(), directive, previous == '\n'));
                 tokensInLine++;

@@ -7,11 +7,15 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A statement, declaration or directive, with all its lines.
+ * One piece of a source file: a statement, a declaration, a directive, the head of a branch or loop, a label or a
+ * brace. For example, <code>if (a) { b(); }</code> is four units. A unit may span several lines.
  *
- * @param name what it defines; empty if nothing
+ * @param name the name that it defines; empty if it defines none
+ * @param first its first line
+ * @param last its last line
  * @param end the offset after its last character
  * @param depth the number of blocks around it, counting those without braces; a brace is inside its block
+ * @param words the texts of its tokens
  */
 public record Unit(Kind kind, String name, int first, int last, int end, int depth, List<String> words) {
     private static final Pattern VARIABLE = Pattern.compile("\\w+ [\\w*][\\w*,\\[\\] ]*;");
@@ -24,7 +28,7 @@ public record Unit(Kind kind, String name, int first, int last, int end, int dep
         LABEL,
         OPEN,
         CLOSE,
-        /** A macro, variable, type or enumerator, which counts by its uses. */
+        /** The definition of a macro, a variable, a type or an enumerator. */
         DEFINITION,
         /** {@code #if} and its relatives. */
         CONDITIONAL,

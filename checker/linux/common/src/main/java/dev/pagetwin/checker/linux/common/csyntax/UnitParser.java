@@ -7,10 +7,29 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 
-/** Splits source in the kernel's style into units, without preprocessing it. */
+/**
+ * Groups the tokens of a source file into {@link Unit}s. It does not preprocess, and so relies on the kernel's coding
+ * style instead of C's full grammar.
+ *
+ * <p>A directive or a line of assembly is one unit. Other tokens are collected as <em>pending</em> until one of them
+ * completes a unit:
+ *
+ * <ul>
+ *   <li>An opening brace that starts code ends what precedes it, which outside a function is a signature.
+ *   <li>Inside a function, a semicolon ends a statement, a colon a label, and a closing parenthesis the head of a
+ *       branch or loop.
+ *   <li>Outside a function, a semicolon ends a declaration or a definition.
+ * </ul>
+ *
+ * <p>Nothing ends while a bracket is open, so an initialiser or a struct's body stays in one unit.
+ */
 final class UnitParser {
-    private static final Set<String> CONTROL = Set.of("if", "for", "while", "switch");
+    private static final Set<String> CONTROL_KEYWORDS = Set.of("if", "for", "while", "switch");
     private static final Set<String> ANNOTATIONS = Set.of("__attribute__", "__printf", "__aligned", "__section");
+
+    /** The attributes that may follow a variable's name. */
+    private static final String VARIABLE_ATTRIBUTES =
+            "__+(read_mostly|ro_after_init|.*init(data|const)|.*aligned.*|.*used|packed)";
 
     private final List<Unit> units = new ArrayList<>();
 
@@ -18,12 +37,12 @@ final class UnitParser {
     private final List<Token> pending = new ArrayList<>();
 
     /** The depth of each open block. */
-    private final Deque<Integer> blocks = new ArrayDeque<>();
+    private final Deque<Integer> openBlocks = new ArrayDeque<>();
     /** The nesting of blocks and control statements; 0 outside a function. */
     private int depth;
 
     /** The open brackets among the pending tokens. */
-    private int brackets;
+    private int openBrackets;
 
     /** The assembler macro that is being defined, or empty. */
     private String macro = "";
@@ -45,10 +64,11 @@ final class UnitParser {
                 line.clear();
             }
         }
-        parser.end(Kind.STATEMENT, "");
+        parser.endUnit(Kind.STATEMENT, "");
         return parser.units;
     }
 
+    /** Classifies a preprocessor line, whose first token is {@code #}. */
     private static Unit directive(List<Token> line) {
         String word = line.get(1).text();
         return word.equals("define")
@@ -56,7 +76,9 @@ final class UnitParser {
                 : Unit.of(word.matches("if.*|el.*|endif") ? Kind.CONDITIONAL : Kind.DECLARATION, "", 0, line);
     }
 
+    /** Classifies a line of assembly. Each line of an assembler macro counts as a definition of that macro. */
     private Unit assembly(List<Token> line) {
+        // The dot of an assembler directive is a token of its own.
         String start = line.get(0).text() + line.get(1).text();
         if (start.equals(".macro")) {
             macro = line.get(2).text();
@@ -72,78 +94,86 @@ final class UnitParser {
         if (line.get(line.size() - 2).text().equals(":")) {
             return Unit.of(Kind.LABEL, "", 1, line);
         }
+        // Directives and symbol macros declare, except that .inst is an instruction and .L starts a local label.
         boolean declares = start.matches("(\\.(?!inst|L)|SYM_|EXPORT_).*");
         return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, "", 1, line);
     }
 
+    /** Takes one token of C. {@code next} is the text of the token after it. */
     private void accept(Token token, String next) {
         String text = token.text();
-        if (text.equals("}") && depth > 0 && (brackets == 0 || token.firstColumn())) {
-            close(token);
-        } else if (text.equals("{") && brackets == 0 && opensBlock()) {
-            end(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
+        if (text.equals("}") && depth > 0 && (openBrackets == 0 || token.firstColumn())) {
+            closeBlock(token);
+        } else if (text.equals("{") && openBrackets == 0 && opensBlock()) {
+            endUnit(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
+            // The head of a branch or loop has raised the depth already.
             boolean controlled = !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
             depth += controlled ? 0 : 1;
-            blocks.push(depth);
+            openBlocks.push(depth);
             units.add(Unit.of(Kind.OPEN, "", depth, List.of(token)));
         } else {
             pending.add(token);
             if ("([{".contains(text)) {
-                brackets++;
-            } else if (")]}".contains(text) && brackets > 0) {
-                brackets--;
+                openBrackets++;
+            } else if (")]}".contains(text) && openBrackets > 0) {
+                openBrackets--;
             }
-            if (brackets == 0 && depth > 0) {
-                statement(text, next);
-            } else if (brackets == 0 && (text.equals(";") || text.equals(")") && next.equals("static"))) {
-                declaration();
+            if (openBrackets == 0 && depth > 0) {
+                endInsideFunction(text, next);
+            } else if (openBrackets == 0 && endsTopLevelUnit(text, next)) {
+                endOutsideFunction();
             }
         }
     }
 
-    private void close(Token brace) {
-        end(Kind.STATEMENT, "");
+    /** A macro call at file scope may lack its semicolon. It then ends where "static" follows. */
+    private static boolean endsTopLevelUnit(String text, String next) {
+        return text.equals(";") || (text.equals(")") && next.equals("static"));
+    }
+
+    private void closeBlock(Token brace) {
+        endUnit(Kind.STATEMENT, "");
         // The arms of an #ifdef may each open a block, so the first column decides where a function ends.
-        units.add(Unit.of(Kind.CLOSE, "", brace.firstColumn() ? 1 : blocks.element(), List.of(brace)));
-        blocks.pop();
+        units.add(Unit.of(Kind.CLOSE, "", brace.firstColumn() ? 1 : openBlocks.element(), List.of(brace)));
+        openBlocks.pop();
         if (brace.firstColumn()) {
-            blocks.clear();
+            openBlocks.clear();
         }
-        depth = blocks.isEmpty() ? 0 : blocks.element();
-        brackets = 0;
+        depth = openBlocks.isEmpty() ? 0 : openBlocks.element();
+        openBrackets = 0;
     }
 
     /** Whether a brace after the pending tokens starts code, and not an initialiser or a type. */
     private boolean opensBlock() {
-        List<String> words = words();
-        return words.isEmpty()
-                || !words.contains("=")
-                        && !words.contains("return")
-                        && words.get(words.size() - 1).equals(")");
+        List<String> words = pendingWords();
+        if (words.isEmpty()) {
+            return true;
+        }
+        boolean isValue = words.contains("=") || words.contains("return");
+        return !isValue && words.get(words.size() - 1).equals(")");
     }
 
     /**
      * Inside a function, ends the pending unit if its last token completes a statement, a label or the head of a loop
      * or branch.
      */
-    private void statement(String text, String next) {
+    private void endInsideFunction(String text, String next) {
         String first = pending.get(0).text();
         // A call without a semicolon is a loop macro, such as for_each_vma().
-        boolean iterator = pending.size() > 2
+        boolean isLoopMacro = pending.size() > 2
                 && pending.get(1).text().equals("(")
                 && Token.isName(first)
                 && !first.equals("return")
                 && !first.contains("typeof")
                 && (next.equals("{") || Token.isName(next));
+        boolean endsHead = text.equals(")") && !next.equals(";") && (CONTROL_KEYWORDS.contains(first) || isLoopMacro);
         if (text.equals(";")) {
-            end(Kind.STATEMENT, "");
-            depth = blocks.element();
+            endUnit(Kind.STATEMENT, "");
+            depth = openBlocks.element();
         } else if (text.equals(":") && (first.equals("case") || pending.size() == 2)) {
-            end(Kind.LABEL, "");
-        } else if (text.equals("do")
-                || text.equals("else")
-                || text.equals(")") && !next.equals(";") && (CONTROL.contains(first) || iterator)) {
-            end(Kind.CONTROL, "");
+            endUnit(Kind.LABEL, "");
+        } else if (text.equals("do") || text.equals("else") || endsHead) {
+            endUnit(Kind.CONTROL, "");
             depth++;
         }
     }
@@ -151,30 +181,43 @@ final class UnitParser {
     /**
      * Outside a function, ends the pending unit as an enum, a DEFINE_ macro, a mere declaration, or a variable or type.
      */
-    private void declaration() {
-        List<String> words = words();
+    private void endOutsideFunction() {
+        List<String> words = pendingWords();
         int brace = words.indexOf("{");
         if (brace > 0 && words.subList(Math.max(0, brace - 2), brace).contains("enum")) {
-            enumerators(brace);
+            addEnumerators(brace);
         } else if (words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(")) {
-            end(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
-        } else if (brace < 0
-                && !words.contains("=")
-                && (words.contains("(") || words.contains("extern") || words.size() == 3 && words.contains("struct"))) {
-            end(Kind.DECLARATION, "");
-        } else {
-            List<String> names = (words.contains("typedef")
-                            ? words.stream()
-                            : words.stream().takeWhile(word -> !"=[{)".contains(word)))
-                    .filter(Token::isName)
-                    .filter(word -> !word.matches(
-                            "__+(read_mostly|ro_after_init|.*init(data|const)|.*aligned.*|.*used|packed)"))
-                    .toList();
-            end(Kind.DEFINITION, names.isEmpty() ? "" : names.get(names.size() - 1));
+            endUnit(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
+            } else if (brace < 0 && onlyDeclares(words)) {
+                endUnit(Kind.DECLARATION, "");
+            } else {
+                endUnit(Kind.DEFINITION, definedName(words));
+            }
         }
-    }
 
-    private void enumerators(int brace) {
+        /** Whether the words are a prototype, an extern variable, or a forward declaration such as "struct page;". */
+        private static boolean onlyDeclares(List<String> words) {
+            boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
+            return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
+        }
+
+        /** The last name of a typedef, or else the last name before an initialiser, an array size or a body. */
+        private static String definedName(List<String> words) {
+            boolean isTypedef = words.contains("typedef");
+            String name = "";
+            for (String word : words) {
+                if (!isTypedef && "=[{)".contains(word)) {
+                    break;
+                }
+                if (Token.isName(word) && !word.matches(VARIABLE_ATTRIBUTES)) {
+                    name = word;
+                }
+            }
+            return name;
+        }
+
+    /** Adds a definition for each enumerator of the pending enum, whose opening brace is at this index. */
+    private void addEnumerators(int brace) {
         int start = brace + 1;
         for (int i = start; i < pending.size(); i++) {
             if (",}".contains(pending.get(i).text())) {
@@ -189,7 +232,7 @@ final class UnitParser {
 
     /** The first name before a parenthesis that is not an annotation or inside one. */
     private String functionName() {
-        List<String> words = words();
+        List<String> words = pendingWords();
         for (int i = 0; i + 1 < words.size(); i++) {
             boolean nested = i > 0 && words.get(i - 1).equals("(");
             String word = words.get(i);
@@ -200,11 +243,11 @@ final class UnitParser {
         return "";
     }
 
-    private List<String> words() {
+    private List<String> pendingWords() {
         return pending.stream().map(Token::text).toList();
     }
 
-    private void end(Kind kind, String name) {
+    private void endUnit(Kind kind, String name) {
         if (!pending.isEmpty()) {
             units.add(Unit.of(kind, name, depth, pending));
             pending.clear();

@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Detects damage to cached files, such as a kernel image that a full disk or a crash has cut short. */
+/**
+ * Detects damage to cached files, such as a kernel image that a full disk or a crash has cut short. The checksums are
+ * kept in a list with one line {@code SIZE:CRC PATH} for each file. Its last line is {@code end}, which shows that the
+ * list itself is complete.
+ */
 public final class Checksums {
     private static final String END = "end";
 
@@ -41,6 +45,7 @@ public final class Checksums {
             for (String line : lines) {
                 String[] fields = line.split(" ", 2);
                 if (fields.length < 2 || !fields[0].equals(of(list.resolveSibling(fields[1])))) {
+                    // The first line that is not a matching checksum must be the end marker.
                     return line.equals(END);
                 }
             }

@@ -99,6 +99,7 @@ public record Sandbox(String bubblewrap, List<Path> readable, List<Path> writabl
         line.addAll(ISOLATION);
         SYSTEM.forEach(path -> line.addAll(List.of("--ro-bind-try", path, path)));
         Path home = real(CacheRoot.home());
+        // A home directory below /usr would be visible through the system's directories, so it is covered.
         if (home.startsWith("/usr") && home.getNameCount() > 2 && Files.isDirectory(home)) {
             line.addAll(List.of("--tmpfs", home.toString()));
         }

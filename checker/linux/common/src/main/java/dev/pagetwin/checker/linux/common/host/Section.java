@@ -4,7 +4,10 @@ import dev.pagetwin.checker.common.host.Resource;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A part of a packaged table: a heading at the margin, and indented lines that each start with a key. */
+/**
+ * One section of a text resource that holds a table. A section is a heading at the left margin, followed by indented
+ * lines that each start with a key.
+ */
 public record Section(String heading, List<String> body) {
     /** The lines of a table that lies beside a class, without comments and blank lines. */
     public static List<String> lines(Class<?> beside, String resource) {

@@ -13,14 +13,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * One row of {@code calls.txt}.
+ * One row of {@code calls.txt}, which says how the tools treat one type of call: how often the random generator draws
+ * it, what the shrinker may replace it with, and how it is documented. A row has five columns:
  *
- * @param type gives the arguments, the rule and the limits in races
+ * <pre>
+ * name | man page | weight | flags and options | meaning
+ * </pre>
+ *
+ * @param type the call in the specification, which defines its arguments and its effect
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
- * @param family calls that work on the same state, of which a program stresses one; may be empty
- * @param nameInSignature the call's name in the signature of a failure, which calls with the same effect share; the
- *     option {@code as=}
+ * @param family the name of a group of calls that work on the same state, or empty. A random program stresses one such
+ *     group
+ * @param nameInSignature the call's name in the signature by which equal failures are recognised. Calls with the same
+ *     effect share a name, through the option {@code as=}
  * @param simpler the call that the shrinker tries in its place, or the call itself
  */
 public record CallRow(
@@ -33,30 +39,38 @@ public record CallRow(
         String nameInSignature,
         CallType simpler,
         String meaning) {
+    private static final int NAME_COLUMN = 0;
+    private static final int MAN_PAGE_COLUMN = 1;
+    private static final int WEIGHT_COLUMN = 2;
+    private static final int FLAGS_COLUMN = 3;
+    private static final int MEANING_COLUMN = 4;
     private static final int COLUMNS = 5;
 
     /** How search, shrinker and reproducer treat a call. */
     public enum Flag {
-        /** Swarm testing never leaves the call out. */
+        /**
+         * Every random program may draw the call. Other calls are turned off at random for each program (swarm
+         * testing).
+         */
         ALWAYS,
         /** Only one program in eight may draw the call. */
         RARE,
         /** Strategies seldom choose the call, and the shrinker drops it first. */
         SLOW,
-        /** A baseline never lists this call as a prerequisite. */
+        /** The call is so common that a baseline of known failures never lists it as a prerequisite of one. */
         ORDINARY,
         /** The call discards the state of its pages. */
         DESTRUCTIVE,
-        /** The call contends for a page or a page table, so it often gets a part in a race. */
+        /** The call contends for a page or a page table, so it is often chosen for a race. */
         CONTENDS,
-        /** The call undoes another call, so it often gets a whole VMA. */
+        /** The call undoes another call, so it is often applied to a whole VMA. */
         UNDOES,
         /** The call's pages may be shared afterwards. */
         SHARES,
 
         /**
-         * The call reads a counter, changes a setting for the executor, or allocates in a driver. So no failure is
-         * injected.
+         * No failure is injected into the call, because it reads a counter, changes a setting for the executor, or
+         * allocates in a driver.
          */
         NO_INJECTION,
         /** No page state shows the call's effect, so the search remembers that it was made. */
@@ -70,7 +84,7 @@ public record CallRow(
         NOT_COMPARED
     }
 
-    /** A property of a program, on which a weight can depend. */
+    /** A property of a program, on which a weight can depend. {@link #of} shows the setup argument behind each. */
     public enum Condition {
         UNCHECKED,
         HUGETLB,
@@ -122,7 +136,10 @@ public record CallRow(
         }
     }
 
-    /** How often a call is drawn, written like {@code unchecked+files:6 pmd:2 1}. */
+    /**
+     * How often a call is drawn, depending on the program. For example, {@code unchecked+files:6 pmd:2 1} means 6 in a
+     * program that meets both {@code unchecked} and {@code files}, else 2 if it meets {@code pmd}, and else 1.
+     */
     public record Weight(List<Case> cases) {
         /** The weight in a program that meets all of these conditions. */
         public record Case(List<Condition> conditions, int weight) {}
@@ -160,10 +177,10 @@ public record CallRow(
         if (columns.size() != COLUMNS) {
             throw new IllegalArgumentException("found " + columns.size() + " columns, expected " + COLUMNS);
         }
-        String name = columns.get(0);
+        String name = columns.get(NAME_COLUMN);
         Set<Flag> flags = EnumSet.noneOf(Flag.class);
         Map<String, String> options = new HashMap<>();
-        for (String word : words(columns.get(3))) {
+        for (String word : words(columns.get(FLAGS_COLUMN))) {
             if (word.matches("(family|as|simpler)=.+")) {
                 String[] option = word.split("=");
                 options.put(option[0], option[1]);
@@ -173,13 +190,13 @@ public record CallRow(
         }
         return new CallRow(
                 CallType.named(name),
-                columns.get(1),
-                Weight.parse(columns.get(2)),
+                columns.get(MAN_PAGE_COLUMN),
+                Weight.parse(columns.get(WEIGHT_COLUMN)),
                 flags,
                 options.getOrDefault("family", ""),
                 options.getOrDefault("as", name),
                 CallType.named(options.getOrDefault("simpler", name)),
-                columns.get(4));
+                columns.get(MEANING_COLUMN));
     }
 
     public boolean has(Flag flag) {

@@ -15,7 +15,19 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The rows of {@code calls.txt}, and the features that they name. The file begins with its format. */
+/**
+ * The parsed resource {@code calls.txt}, which has one {@link CallRow} for each type of call. Indented lines below a
+ * row say more about that call:
+ *
+ * <ul>
+ *   <li>{@code needs}: a kernel {@link Feature} without which the call cannot be made;
+ *   <li>{@code probe}: a feature that is only tested for;
+ *   <li>{@code builds}: a way in which the search uses the call to reach new page states;
+ *   <li>{@code after}: the calls that must precede it for it to succeed.
+ * </ul>
+ *
+ * <p>The comment at the top of the file has the full format.
+ */
 public final class CallTable {
     private static final CallTable TABLE = parse(Resource.text(CallTable.class, "calls.txt"));
 
@@ -97,7 +109,7 @@ public final class CallTable {
                 .add(type);
     }
 
-    /** Defines a feature, unless the line has no probe and so only refers to one. */
+    /** Defines a feature from the columns name, probe program and counter. A lone name only refers to a feature. */
     private void addFeature(List<String> columns) {
         if (columns.size() > 1) {
             String counter = columns.size() > 2 ? columns.get(2) : "";

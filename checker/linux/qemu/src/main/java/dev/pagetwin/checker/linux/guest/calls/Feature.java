@@ -7,8 +7,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Something that not every kernel has. It is probed by running a small program, and never inferred from a version. The
- * features that arguments need are here, and those of calls are in {@link CallTable}.
+ * Something that not every kernel has, such as MTE or swap on zram. Calls that need a missing feature are not tested.
+ *
+ * <p>Whether a kernel has a feature is found by running a small program, the <em>probe</em>, and never inferred from
+ * its version. This class lists the features that certain arguments of calls need, each with its name, its probe, and
+ * the arguments that need it. The features that a call needs with any arguments are in {@link CallTable}.
  *
  * @param probe a program with the placeholders of {@link Capabilities#resolve}
  * @param counter the counter of {@code /proc/vmstat} that the probe must raise; may be empty

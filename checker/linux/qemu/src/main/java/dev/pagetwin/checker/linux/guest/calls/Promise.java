@@ -12,10 +12,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One promise of the MTE or tagged-address ABI, from {@code promises.txt}.
+ * One guarantee that Linux's documentation makes about MTE or tagged addresses, with the programs that test it.
+ *
+ * <p>The resource {@code promises.txt} has a block for each promise: a line {@code name: text}, followed by indented
+ * lines that begin with {@code rule}, {@code bug}, {@code gap} or {@code run}.
  *
  * @param rule the rule of the specification that judges the promise; empty if it is not checked
- * @param bug the case of {@code cases.toml} that breaks the promise; empty if it is not checked
+ * @param bug the seeded bug in {@code cases.toml} that breaks the promise; empty if it is not checked
  * @param gap what is not checked, and why; may be empty
  * @param programs the programs that every check runs for the promise
  */
@@ -51,7 +54,7 @@ public record Promise(String name, String text, String rule, String bug, String 
                 .anyMatch(test -> test.calls().equals(program.calls()));
     }
 
-    /** Whether only a comparison with the base can judge this promise. */
+    /** Whether only a comparison with the unpatched kernel can judge this promise. */
     public boolean needsBase() {
         return programs.stream().anyMatch(program -> program.uses(Arg.UNCHECKED));
     }

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes a program for each address of each call in the {@link CallTable}, whose last call puts a tag on that address.
+ * Generates the programs that test system calls with tagged addresses, which have a tag in their top byte. There is one
+ * program for each address argument of each call. It first prepares what the call needs, and then makes the call with
+ * that address tagged.
  */
 public final class TaggedCalls {
     /** Any tag but 0 would do. */
@@ -48,6 +50,7 @@ public final class TaggedCalls {
         return program.map(call -> call.with(Arg.VA_TAG, 0).with(Arg.TO_TAG, 0));
     }
 
+    /** Returns the call once for each system call through which it can be made. */
     private static Set<Call> variants(CallType type) {
         Call plain = Call.of(type).with(Arg.TO, 1);
         Set<Call> variants = new LinkedHashSet<>();

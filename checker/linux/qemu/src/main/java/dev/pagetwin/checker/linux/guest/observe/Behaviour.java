@@ -25,29 +25,38 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The results, data, page states and counters that a program has shown from one call on, for a comparison with the
- * base. {@code ignored.txt} lists what is left out.
+ * All that a program could see of the kernel from one call on: results, data, page states and counters. The behaviour
+ * on a patched kernel is compared with that on the <em>base</em>, the same kernel without the patch.
+ *
+ * <p>A behaviour maps each {@link Observable} to its value as text. The first call is the one under test. Results and
+ * data come from the calls themselves. Page states and counters come from {@code observe} calls, which read pagemap and
+ * files such as smaps and vmstat. A counter is recorded as its change since before the first call. The resource
+ * {@code ignored.txt} lists the observables that are left out.
  */
 public final class Behaviour {
+    /** Matches the names that {@code ignored.txt} lists. */
     private static final Pattern IGNORED = Pattern.compile(Resource.text(Behaviour.class, "ignored.txt")
             .lines()
             .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith(" "))
             .map(line -> line.replace(" | ", "|"))
             .collect(Collectors.joining("|")));
 
+    /** Caches whether a name matches {@link #IGNORED}. */
     private static final Map<String, Boolean> IS_IGNORED = new ConcurrentHashMap<>();
 
-    /** A counter that is missing is 0, so a new one is no change until it counts. */
+    /** The value of a missing observable. So a counter that a patch adds is no difference as long as it stays 0. */
     private static final String ZERO = "0";
 
     private static final Pattern MACHINE_WIDE_FILES = Pattern.compile("vmstat|meminfo|hugepages-\\d+kB");
-    private static final String RESULT = "result of ";
-    private static final Observable END = new Observable(Category.RESULT, "end of the program", "");
+    private static final String RESULT_PREFIX = "result of ";
+    /** An observable that is present only if the program ended early. */
+    private static final Observable EARLY_END = new Observable(Category.RESULT, "end of the program", "");
 
     private final Map<Observable, String> values = new LinkedHashMap<>();
     /** The values of the observables that are counters, as numbers. */
     private final Map<Observable, Long> amounts = new HashMap<>();
 
+    /** The absolute value of each counter, by name. */
     private final Map<String, Long> counters = new LinkedHashMap<>();
     private final List<PageState> pages = new ArrayList<>();
 
@@ -55,8 +64,10 @@ public final class Behaviour {
     private final boolean machineWide;
 
     /**
-     * An observable with its value on the kernel under test, and on the base.
+     * An observable that has different values on the two kernels.
      *
+     * @param now its value on the kernel under test
+     * @param was its value on the base
      * @param direction 1 for a counter that is higher than on the base, -1 for one that is lower; 0 for other
      *     observables, and after a race
      */
@@ -72,30 +83,31 @@ public final class Behaviour {
     }
 
     /**
-     * Reads a trace from call {@code first} on, counted from 1.
+     * Collects the behaviour from a trace, beginning with call number {@code first}, counted from 1.
      *
-     * @param start the {@link #counters} before that call. The boots of two kernels leave different ones.
+     * @param startCounters the {@link #counters} before that call. They are subtracted, since two kernels boot to different
+     *     values
      */
-    public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> start) {
+    public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> startCounters) {
         boolean machineWide = program.calls().stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.MACHINE_WIDE));
         Behaviour behaviour = new Behaviour(machineWide);
-        behaviour.addCalls(program, trace, first, start);
+        behaviour.addCalls(program, trace, first, startCounters);
         behaviour.removeIncomparable(program, program.calls().get(first - 1).type());
         return behaviour;
     }
 
-    private void addCalls(Program program, Trace trace, int first, Map<String, Long> start) {
+    private void addCalls(Program program, Trace trace, int first, Map<String, Long> startCounters) {
         for (int number = first; number <= program.calls().size(); number++) {
             Call call = program.calls().get(number - 1);
             Trace.Completion completion = trace.completion(number);
             if (completion == null) {
-                values.put(END, "before call " + number);
+                values.put(EARLY_END, "before call " + number);
                 return;
             }
             if (call.type() == CallType.OBSERVE) {
                 PageState.of(program, trace, number).forEach(this::addPage);
-                addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), start);
+                addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), startCounters);
             } else {
                 addCall(call, completion.seen(), number == first ? "" : "after swap-out");
             }
@@ -108,8 +120,8 @@ public final class Behaviour {
             values.keySet().removeIf(observable -> Smaps.HUGETLB_SHARING.contains(observable.name()));
         }
         if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
-            String result = RESULT + tested.text();
-            values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(END));
+            String result = RESULT_PREFIX + tested.text();
+            values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(EARLY_END));
         }
     }
 
@@ -173,21 +185,22 @@ public final class Behaviour {
         state.values().forEach((name, value) -> values.put(new Observable(Category.PAGE_STATE, name, where), value));
     }
 
+    /** Adds a call's result, and what it saw in each page. {@code when} is empty for the call under test. */
     private void addCall(Call call, Observation seen, String when) {
         String name = call.type().text();
         values.put(
-                new Observable(Category.RESULT, RESULT + name, when.isEmpty() ? "" : "(" + call + ") " + when),
+                new Observable(Category.RESULT, RESULT_PREFIX + name, when.isEmpty() ? "" : "(" + call + ") " + when),
                 seen.result() < 0 ? Errno.text(seen.result()) : Long.toString(seen.result()));
         for (int i = 0; i < seen.pages().size(); i++) {
             String page = "page " + (call.va() + call.get(Arg.OFF) + i) + " in " + Arg.MM.text(call.mm());
             values.put(
                     new Observable(Category.DATA, name, "of " + page + (when.isEmpty() ? "" : " " + when)),
-                    text(call, seen.pages().get(i)));
+                    describeAccess(call, seen.pages().get(i)));
         }
     }
 
     /** Describes an access by the granule that its call names. The specification checks all other granules. */
-    private static String text(Call call, Observation.Access access) {
+    private static String describeAccess(Call call, Observation.Access access) {
         if (access.fault() != Observation.Fault.NONE) {
             return access.fault().toString();
         }
@@ -203,10 +216,11 @@ public final class Behaviour {
     }
 
     /**
-     * Adds the files that {@code observe} has read. Each section of the text has a form feed, its name, and lines of a
-     * key and a value.
+     * Adds the files that {@code observe} has read. The text has one section for each file: a form feed, the file's
+     * name on a line, and then lines of a key and a value. The section {@code range} is no file, but locates the
+     * program's pages for {@link Smaps}.
      */
-    private void addFiles(String text, String process, Map<String, Long> start) {
+    private void addFiles(String text, String process, Map<String, Long> startCounters) {
         String range = "";
         for (String section : text.split("\f")) {
             List<String> lines = section.lines().toList();
@@ -215,34 +229,37 @@ public final class Behaviour {
             switch (file) {
                 case "range" -> range = body.get(0);
                 case "smaps" ->
-                    Smaps.parse(range, body).forEach((name, value) -> put(Category.PROCESS, name, process, value));
+                    Smaps.parse(range, body).forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, process, value));
                 case "status" ->
-                    body.forEach(line -> put(Category.PROCESS, key(line) + " in status", process, rest(line)));
+                    body.forEach(line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", process, rest(line)));
                 case "file" ->
                     body.forEach(
                             line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));
-                default -> body.forEach(line -> addCounter(file, line, start));
+                default -> body.forEach(line -> addCounter(file, line, startCounters));
             }
         }
     }
 
-    private void addCounter(String file, String line, Map<String, Long> start) {
+    private void addCounter(String file, String line, Map<String, Long> startCounters) {
         boolean hasNoKey = line.indexOf(' ') < 0;
         String name = hasNoKey ? file : key(line) + " in " + file;
         long value = CounterFiles.number(hasNoKey ? line : rest(line));
-        long change = value - start.getOrDefault(name, 0L);
+        long change = value - startCounters.getOrDefault(name, 0L);
         counters.put(name, value);
-        if (change != 0 && !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches())) {
-            putCounter(name, "", change, (change > 0 ? "+" : "") + change + (line.endsWith("kB") ? " kB" : ""));
+        boolean comparable = !(machineWide && MACHINE_WIDE_FILES.matcher(file).matches());
+        if (change != 0 && comparable) {
+            String sign = change > 0 ? "+" : "";
+            String unit = line.endsWith("kB") ? " kB" : "";
+            putCounter(name, "", change, sign + change + unit);
         }
     }
 
     private void putCounter(String name, String where, long amount, String text) {
         amounts.put(new Observable(Category.COUNTER, name, where), amount);
-        put(Category.COUNTER, name, where, text);
+        putUnlessIgnored(Category.COUNTER, name, where, text);
     }
 
-    private void put(Category category, String name, String where, String value) {
+    private void putUnlessIgnored(Category category, String name, String where, String value) {
         if (!value.isEmpty()
                 && !value.equals("0 kB")
                 && !IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test)) {

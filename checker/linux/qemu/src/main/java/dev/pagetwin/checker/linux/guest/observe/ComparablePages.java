@@ -12,12 +12,13 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * The states of the observed pages as sets of facts, such as {@code PTE write yes} or {@code swap entry exclusive}.
- * They have no frame or slot numbers, so two kernels can be compared by them.
+ * The states of the pages that a program has observed, in a form in which two kernels can be compared. Each page has a
+ * set of facts, such as {@code PTE write yes} or {@code swap entry exclusive}. Frame and slot numbers are left out,
+ * since they differ between kernels.
  *
- * @param visible what a process can read, by process and page
- * @param internal what only the plugin can read, by call, process and address. A kernel that was not at rest has no
- *     entry.
+ * @param visible the facts that a process can read, by process and page
+ * @param internal the facts that only the QEMU plugin can read, by call, process and address. They are missing for a
+ *     call after which the kernel was still busy
  */
 public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<String>> internal) {
     /** Reads the {@code observe} calls of a program after call number {@code after}. */
@@ -42,6 +43,7 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         }
     }
 
+    /** The facts of one mapping: the flags of its frame, and the state of its swap slot or of its frame's slot. */
     private static Set<String> factsOf(GuestState.Mapping mapping, GuestState state) {
         Set<String> facts = new TreeSet<>();
         long entry = mapping.slot();
@@ -70,7 +72,10 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         return new ComparablePages(visible, Map.of());
     }
 
-    /** The facts that a page has only here, each after a {@code +}, and only on the base, each after a {@code -}. */
+    /**
+     * Compares with the unpatched kernel. Returns {@code +fact} for each fact that a page has only here, and
+     * {@code -fact} for each that it has only on the base. Pages that only one side has are skipped.
+     */
     public SortedSet<String> differencesFrom(ComparablePages base) {
         SortedSet<String> differences = new TreeSet<>();
         addDifferences(visible, base.visible, differences);

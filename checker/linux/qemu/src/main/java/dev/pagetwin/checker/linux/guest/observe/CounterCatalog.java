@@ -16,7 +16,19 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finds the leak counters of a kernel: the {@link CounterSums}, each slab cache, and each line of its statistics files.
+ * Knows all {@link LeakCounter}s, reads their values from a guest, and finds them by name.
+ *
+ * <p>The counters come from four sources, in this order:
+ *
+ * <ol>
+ *   <li>the {@link CounterSums}, which are written by hand for resources such as swap slots;
+ *   <li>the number of objects in each slab cache;
+ *   <li>each line of vmstat, meminfo and the cgroups' memory.stat;
+ *   <li>some counters in sysfs and of the swap devices.
+ * </ol>
+ *
+ * <p>For the last two, the resource {@code counters.txt} says how each counter may behave on a correct kernel. Paths
+ * depend on the page size, so there is one catalog for each.
  */
 final class CounterCatalog {
     static final int SMALLEST_PAGE_SIZE = 4096;
@@ -29,7 +41,9 @@ final class CounterCatalog {
     private static final String OBJECTS = " objects";
     private static final String SLABS = "/sys/kernel/slab/";
 
-    /** The names that are taken from a kernel. They end up in paths, titles and C strings. */
+    /**
+     * The form that a name from the kernel must have. Others are dropped, since names end up in paths and C strings.
+     */
     private static final Pattern PLAIN_NAME = Pattern.compile("[\\w().-]+");
 
     private static final Pattern UNCOUNTED_SLABS =
@@ -55,11 +69,11 @@ final class CounterCatalog {
         }
 
         LeakCounter counter(String name) {
-            return typed(name + suffix(), new Term(1, path, name + delimiter));
+            return counterOf(name + suffix(), new Term(1, path, name + delimiter));
         }
     }
 
-    /** A line of {@code counters.txt}. */
+    /** A line of {@code counters.txt}: the counters whose quantity matches the pattern have this type. */
     private record TypeRule(Type type, Pattern quantities) {}
 
     private CounterCatalog(int pageSize) {
@@ -82,7 +96,7 @@ final class CounterCatalog {
         return slab.terms().get(0).path().replaceFirst("objects$", "reclaim_account");
     }
 
-    /** Returns the value of each counter that a kernel has, with those first that say most about a leak. */
+    /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
     Map<LeakCounter, Long> read(CounterFiles files) {
         boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
@@ -97,7 +111,7 @@ final class CounterCatalog {
         }
         values.putAll(slabs);
         for (StatisticsFile file : FILES) {
-            byName(files.entries(file.path())).forEach((name, value) -> values.put(file.counter(name), value));
+            withoutDelimiters(files.entries(file.path())).forEach((name, value) -> values.put(file.counter(name), value));
         }
         for (LeakCounter counter : sysfsCounters) {
             values.put(counter, sum(counter, files));
@@ -107,7 +121,7 @@ final class CounterCatalog {
 
     private static Map<LeakCounter, Long> readSlabs(CounterFiles files) {
         Map<LeakCounter, Long> slabs = new LinkedHashMap<>();
-        byName(files.entries(CounterFiles.SLABINFO)).forEach((cache, objects) -> {
+        withoutDelimiters(files.entries(CounterFiles.SLABINFO)).forEach((cache, objects) -> {
             if (!UNCOUNTED_SLABS.matcher(cache).matches()) {
                 slabs.put(slab(cache), objects);
             }
@@ -115,8 +129,8 @@ final class CounterCatalog {
         return slabs;
     }
 
-    /** Takes the delimiter off each key. */
-    private static Map<String, Long> byName(Map<String, Long> entries) {
+    /** Removes the colon or space from the end of each key, and drops the entries whose name is not plain. */
+    private static Map<String, Long> withoutDelimiters(Map<String, Long> entries) {
         Map<String, Long> values = new LinkedHashMap<>();
         entries.forEach((key, value) -> {
             String name = key.substring(0, Math.max(0, key.length() - 1));
@@ -128,7 +142,8 @@ final class CounterCatalog {
     }
 
     /**
-     * Whether a kernel has the terms of a sum. A difference would drift for ever if a patch renamed one of its sides.
+     * Whether this kernel has what a sum needs. A sum with a subtracted term needs all its terms: if a patch renamed
+     * one side, the difference would drift for ever and look like a leak.
      */
     private static boolean canAddUp(LeakCounter counter, CounterFiles files, boolean countsSlabs) {
         // Where slabs cannot be counted, KASAN may be allocating pages of its own.
@@ -176,14 +191,14 @@ final class CounterCatalog {
             }
         }
         if (!name.startsWith(CounterSums.DECREMENTS)) {
-            return exported(name);
+            return slabOrStatisticsCounter(name);
         }
-        LeakCounter rising = exported(name.substring(CounterSums.DECREMENTS.length()));
+        LeakCounter rising = slabOrStatisticsCounter(name.substring(CounterSums.DECREMENTS.length()));
         return rising == null ? null : rising.reversed();
     }
 
     /** Returns the counter of a slab cache or of a line in a statistics file, or null. */
-    private static @Nullable LeakCounter exported(String quantity) {
+    private static @Nullable LeakCounter slabOrStatisticsCounter(String quantity) {
         String name = quantity.split(" ", 2)[0];
         if (!PLAIN_NAME.matcher(name).matches()) {
             return null;
@@ -203,10 +218,10 @@ final class CounterCatalog {
             String size = "hugepages-" + kilobytes + "kB";
             for (String name : List.of("nr_anon", "nr_anon_partially_mapped")) {
                 String path = THP + size + "/stats/" + name;
-                counters.add(typed(name + " in " + size, new Term(1, path, "")));
+                counters.add(counterOf(name + " in " + size, new Term(1, path, "")));
             }
         }
-        counters.add(typed("ksm_zero_pages in ksm", new Term(1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
+        counters.add(counterOf("ksm_zero_pages in ksm", new Term(1, "/sys/kernel/mm/ksm/ksm_zero_pages", "")));
         counters.addAll(swapDeviceCounters());
         return counters;
     }
@@ -217,21 +232,23 @@ final class CounterCatalog {
      */
     private static List<LeakCounter> swapDeviceCounters() {
         List<LeakCounter> counters = new ArrayList<>();
-        counters.add(typed("Used in swaps", Term.inColumn("/proc/swaps", 9)));
+        // The five words of the heading come first, so the first device's "Used" is the ninth word.
+        counters.add(counterOf("Used in swaps", Term.inColumn("/proc/swaps", 9)));
         for (int device = 0; device < ZRAM_DEVICES; device++) {
             String path = ZRAM + device + "/mm_stat";
             String suffix = " in zram" + device + "/mm_stat";
-            counters.add(typed("orig_data_size" + suffix, Term.inColumn(path, 1)));
-            counters.add(typed("compr_data_size" + suffix, Term.inColumn(path, 2)));
-            counters.add(typed("mem_used_total" + suffix, Term.inColumn(path, 3)));
-            counters.add(typed("same_pages" + suffix, Term.inColumn(path, 6)));
-            counters.add(typed("huge_pages" + suffix, Term.inColumn(path, 8)));
+            counters.add(counterOf("orig_data_size" + suffix, Term.inColumn(path, 1)));
+            counters.add(counterOf("compr_data_size" + suffix, Term.inColumn(path, 2)));
+            counters.add(counterOf("mem_used_total" + suffix, Term.inColumn(path, 3)));
+            counters.add(counterOf("same_pages" + suffix, Term.inColumn(path, 6)));
+            counters.add(counterOf("huge_pages" + suffix, Term.inColumn(path, 8)));
         }
-        counters.add(typed("bd_count in zram2/bd_stat", Term.inColumn(ZRAM + "2/bd_stat", 1)));
+        counters.add(counterOf("bd_count in zram2/bd_stat", Term.inColumn(ZRAM + "2/bd_stat", 1)));
         return counters;
     }
 
-    private static LeakCounter typed(String quantity, Term term) {
+    /** A counter of one term, with the type that {@code counters.txt} gives it. */
+    private static LeakCounter counterOf(String quantity, Term term) {
         return LeakCounter.rising(quantity, TYPES_BY_QUANTITY.computeIfAbsent(quantity, CounterCatalog::typeOf), term);
     }
 

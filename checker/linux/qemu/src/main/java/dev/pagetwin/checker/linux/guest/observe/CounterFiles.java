@@ -13,15 +13,18 @@ final class CounterFiles {
     static final String MEMINFO = "/proc/meminfo";
     static final String SLABINFO = "/proc/slabinfo";
 
-    /** A number with its key: at the start of a line, or as in {@code N0=8} anywhere in it. */
+    /**
+     * A key (group 1) and its number (group 2). The key is empty for a number at the start of a line, or is the line's
+     * first word with its delimiter, as in {@code MemFree: 12}, or is a node anywhere in the line, as in {@code N0=8}.
+     */
     private static final Pattern ENTRY = Pattern.compile("(?m)(^|^[^\\s:=]++[: ]|(?<= )N\\d=) *(-?\\d+)(?!\\S)");
 
     /** {@code /proc/vmstat} shows a negative counter as 0, but {@code vm.stat_refresh} logs its true value. */
     private static final Pattern NEGATIVE_VMSTAT = Pattern.compile("vmstat_refresh: (\\w+ )(-\\d+)");
 
     /**
-     * The top bits of a counter, which no amount in a guest reaches. A conversion to kB may have shifted zeros into
-     * them.
+     * The number of top bits that no real amount reaches. They are replaced by sign extension, because the kernel's
+     * conversion to kB may have shifted zeros into the top of a negative counter.
      */
     private static final int UNUSED_BITS = 16;
 

@@ -13,8 +13,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The leak counters that name a resource, such as swap slots. Most add up several of the kernel's counters. Baselines
- * and counterexamples hold their names, so those must not change.
+ * Defines the leak counters that stand for a resource, such as swap slots or pinned pages. Most add up several of the
+ * kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. {@link LeakCounter.Type} explains
+ * "balanced" and "cached".
+ *
+ * <p>Baselines and counterexamples record the names of these counters, so the names must not change.
  */
 final class CounterSums {
     /**
@@ -31,7 +34,7 @@ final class CounterSums {
     private static final String COMMITTED = "committed memory";
     private static final String RESERVATIONS = "hugetlb reservations";
 
-    /** The falls that have a name in the kernel's own terms, by their quantities. */
+    /** The names for a decrease of some quantities, in the kernel's own terms. */
     static final Map<String, String> NAMED_FALLS =
             Map.of(COMMITTED, "uncharges of " + COMMITTED, RESERVATIONS, "releases of " + RESERVATIONS);
 
@@ -45,7 +48,7 @@ final class CounterSums {
         return NAMED_FALLS.getOrDefault(quantity, DECREMENTS + quantity);
     }
 
-    /** Returns the counters, with those first that say most about a leak. {@code pageSize} is in bytes. */
+    /** Returns the counters. Those that identify a leak best come first. {@code pageSize} is in bytes. */
     static List<LeakCounter> all(int pageSize) {
         List<LeakCounter> counters = new ArrayList<>(ofPagesAndSwap());
         counters.addAll(ofHugetlb(contpteKilobytes(pageSize), pmdKilobytes(pageSize)));
@@ -109,7 +112,8 @@ final class CounterSums {
     }
 
     /**
-     * A node's counter is printed as 0 if it is negative. So this sum grows if a page is uncounted on the wrong node.
+     * Adds up the counters of all NUMA nodes. If a page is added on one node and subtracted on another, the second
+     * counter goes negative and is printed as 0, so this sum grows.
      */
     private static LeakCounter pagesOfNodes() {
         List<Term> terms = new ArrayList<>();
@@ -122,7 +126,10 @@ final class CounterSums {
         return new LeakCounter("pages in the counters of nodes", Type.BALANCED, Direction.UP, terms);
     }
 
-    /** Counts allocations and frees. Unlike {@code MemFree}, those do not depend on what the per-CPU lists hold. */
+    /**
+     * The kB that were allocated and not freed, minus all that the kernel's other counters explain. Unlike
+     * {@code MemFree}, the counts of allocations and frees do not depend on what the per-CPU lists hold.
+     */
     private static LeakCounter unaccounted(int pageKilobytes) {
         List<Term> terms = new ArrayList<>();
         for (String key :
@@ -140,8 +147,9 @@ final class CounterSums {
     }
 
     /**
-     * The stack of each new thread takes fresh vmalloc space until the kernel's next purge, and the page tables for
-     * that are never freed. Newer kernels count them as page tables, and older ones not at all.
+     * A term that subtracts the kernel's own page tables, which grow on a correct kernel. The stack of each new thread
+     * takes fresh vmalloc space until the next purge, and the page tables for that are never freed. Newer kernels count
+     * them as page tables, and older ones not at all.
      */
     private static Term withoutKernelTables(int factor) {
         return new Term(-factor, Protocol.KERNEL_PAGE_TABLES, "");
@@ -163,7 +171,7 @@ final class CounterSums {
         return new Term(1, CounterFiles.VMSTAT, "nr_" + key + " ");
     }
 
-    /** A number of the parent of each program's second cgroup. */
+    /** A number in a file of {@code /cgroup/others}, the parent of the second cgroup that each program gets. */
     private static Term otherCgroups(String file, String key) {
         return new Term(1, "/cgroup/others/" + file, key);
     }
@@ -173,6 +181,7 @@ final class CounterSums {
         return new Term(1, "/cgroup/programs/hugetlb." + size + "." + file, key);
     }
 
+    /** A counter of the hugetlb pool with pages of this size. */
     private static Term pool(int kilobytes, String counter) {
         return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + counter + "_hugepages", "");
     }

@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
 
-/** Reads the facts of a litmus test from the trace of a kernel. */
+/**
+ * Turns the trace of a real kernel into the {@link Answer} to a litmus test. A litmus test is a short program with
+ * claims about what its calls see. The answer has the <em>facts</em> of each call: named values such as its result, the
+ * data that it read, or the bits of a page's PTE.
+ */
 public final class KernelAnswer {
     private KernelAnswer() {}
 

@@ -8,8 +8,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One direction in which a counter of the kernel must not drift from one run of a program to the next. A counter that
- * must not fall either has a second leak counter, its {@link #reversed} one.
+ * A counter of the kernel that reveals a leak, together with the direction in which it must not move.
+ *
+ * <p>The leak check repeats a program, and reads the counters in between. A counter that keeps moving, or
+ * <em>drifts</em>, shows a leak. If a counter must neither rise nor fall, the fall is a second leak counter: see
+ * {@link #reversed}. {@link CounterCatalog} lists the counters, and {@link Usage} holds their values.
  *
  * @param quantity what is counted, such as {@code swap slots} or {@code nr_mlock in vmstat}
  * @param terms the numbers whose sum grows when the counter drifts in this direction
@@ -103,8 +106,8 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether a drift of this counter is a failure of its own. One leak moves many of the kernel's counters, so the
-     * others are reported only if no primary one has drifted.
+     * Whether this is one of the {@link CounterSums}, whose drift is always reported. One leak moves many of the
+     * kernel's counters, so the others are reported only if no primary one has drifted.
      */
     public boolean primary() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
@@ -117,7 +120,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return type != Type.BALANCED || !primary();
     }
 
-    /** Whether this counter can show a leak of a program. */
+    /** Whether a drift of this counter means a leak in this program. Some programs move it on a correct kernel too. */
     public boolean countsWith(Program program) {
         Call setup = program.setup();
         String path = terms.get(0).path();

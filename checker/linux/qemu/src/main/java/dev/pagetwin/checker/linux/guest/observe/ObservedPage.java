@@ -13,10 +13,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One page of an {@code observe}, and its facts. A fact that was not read is unknown, and never false.
+ * One page that an {@code observe} call has reported, and the <em>facts</em> that a litmus test may claim about it:
+ * named values such as {@code present=yes} or {@code mapcount=2}.
+ *
+ * <p>Pagemap names only the frame that a PTE maps. A page may also have a frame in the swap cache or the page cache,
+ * whose flags were then not read. Such facts are given as unknown, never as false.
  *
  * @param program the calls up to the {@code observe}
- * @param descriptor the page's last-level descriptor
+ * @param descriptor the raw value of the page's PTE, or of its PMD mapping
  * @param frameOrSwapEntry as pagemap encodes it
  * @param order of the page's folio; negative if the kernel has no pagemap and kpageflags
  */
@@ -76,12 +80,15 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         if (state.has("present") || hasSwapEntry() || !hasVma) {
             return false;
         }
+        // After an mremap, a mapping of the file may be anywhere.
         boolean moves = program.calls().stream().anyMatch(call -> call.type() == CallType.MREMAP);
         return program.calls().stream()
                 .filter(call -> call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private"))
-                .anyMatch(mmap -> moves
-                        || mmap.va() <= state.page()
-                                && state.page() < mmap.range().end());
+                .anyMatch(mmap -> moves || isInRangeOf(mmap));
+        }
+
+        private boolean isInRangeOf(Call call) {
+            return call.va() <= state.page() && state.page() < call.range().end();
     }
 
     /**
@@ -95,15 +102,23 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
 
     /** Whether a call may have swapped a page out, and a later one may have begun a read that it did not wait for. */
     private boolean mayBeReadingSwap() {
-        boolean reclaimsAnyTime = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
-        return !program.setup().is(Arg.SWAP, "zram")
-                && program.calls().stream()
-                        .map(Call::type)
-                        .dropWhile(type -> !reclaimsAnyTime && (!type.invisible() || type == CallType.OBSERVE))
-                        .anyMatch(type -> !NEVER_SWAP_IN.contains(type));
+        if (program.setup().is(Arg.SWAP, "zram")) {
+            return false; // zram reads synchronously
+        }
+        // Under memory pressure, reclaim may run at any time. Otherwise it takes a call that is invisible to the
+        // program, such as a pageout.
+        boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
+        for (Call call : program.calls()) {
+            CallType type = call.type();
+            maybeSwappedOut |= type.invisible() && type != CallType.OBSERVE;
+            if (maybeSwappedOut && !NEVER_SWAP_IN.contains(type)) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** The facts that this reading has by itself. */
+    /** The facts of the page's PTE, pagemap entry and frame, by name. Those that could not be read are unknown. */
     public Map<String, String> facts() {
         Map<String, String> ofPagemap = state.pagemapFacts();
         Map<String, String> ofFrame = frameFacts(state.has("present"));

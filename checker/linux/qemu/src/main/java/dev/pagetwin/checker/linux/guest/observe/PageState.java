@@ -19,7 +19,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The kernel's view of one page of a process, without the numbers of its frame and swap slot.
+ * The kernel's view of one page of a process, as the call {@code observe} reports it. It combines the PTE, which the
+ * QEMU plugin reads, with what the executor reads from /proc and from system calls.
+ *
+ * <p>Frame and swap slot numbers are left out, so states can be compared between runs and kernels. The tables in this
+ * class name the bits that are kept. A <em>fact</em> is such a name with its value, such as {@code young} and
+ * {@code yes}. A <em>descriptor</em> is the raw 64-bit value of a PTE or a PMD mapping.
  *
  * @param page counted from the start of the test range
  * @param pte the bits of the last-level descriptor that {@link #PTE} names
@@ -31,7 +36,7 @@ import java.util.stream.Stream;
  */
 public record PageState(int mm, int page, long pte, long pagemap, long flags, long mapcount, long resident, long node) {
 
-    /** The words of the executor's {@code struct page_state}, and their number. */
+    /** The indices of the 64-bit words in the executor's {@code struct page_state}, and their total number. */
     private static final int PAGEMAP_WORD = 0,
             FLAGS_WORD = 1,
             COUNT_WORD = 2,
@@ -45,13 +50,14 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** The bit of a valid descriptor that tells a page from a block. */
     private static final long PAGE_DESCRIPTOR = 1 << 1;
 
-    /** Marks a block mapping in {@link #pte}. */
+    /** Marks a block mapping in {@link #reduce}. */
     private static final long BLOCK = 1L << 63;
 
     /**
-     * A PTE that is not valid, and not empty: a swap entry, a marker or {@code PROT_NONE}. Its bits are Linux's own.
+     * The value of {@link #reduce} for a PTE that is neither valid nor empty: a swap entry, a marker or {@code PROT_NONE}.
+     * Its real bits are dropped, since their meaning is up to Linux.
      */
-    private static final long INVALID = 1 << 1;
+    private static final long NON_PRESENT = 1 << 1;
 
     private static final Bits PTE = Bits.parse(
             "valid=0 non-present=1 user=6 read-only=7 young=10 write=51 cont=52 sw-dirty=55 special=56 block=63");
@@ -128,39 +134,39 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * The page states that call {@code index} of a program, counted from 1, has reported. Empty unless it observed
+     * The page states that call {@code callNumber} of a program, counted from 1, has reported. Empty unless it observed
      * pages.
      */
-    public static List<PageState> of(Program program, Trace trace, int index) {
-        long[] words = trace.pageStates(index);
-        long[] descriptors = trace.pageTables(index);
+    public static List<PageState> of(Program program, Trace trace, int callNumber) {
+        long[] words = trace.pageStates(callNumber);
+        long[] descriptors = trace.pageTables(callNumber);
         if (words == null || descriptors == null) {
             return List.of();
         }
-        Call call = program.calls().get(index - 1);
+        Call call = program.calls().get(callNumber - 1);
         long pagemapMask = reportsSharing(program) ? PAGEMAP.mask : PAGEMAP.mask & ~EXCLUSIVE;
         List<PageState> states = new ArrayList<>();
         List<Integer> pages = reported(call);
         for (int i = 0; i < Math.min(pages.size(), words.length / WORDS); i++) {
             int page = pages.get(i);
-            int at = i * WORDS;
+            int firstWord = i * WORDS;
             states.add(new PageState(
                     call.mm(),
                     page,
-                    pte(descriptors[page << program.setup().get(Arg.HUGETLB)]),
-                    words[at + PAGEMAP_WORD] & pagemapMask,
-                    words[at + FLAGS_WORD] & FLAGS.mask,
-                    words[at + COUNT_WORD],
-                    words[at + RESIDENT_WORD],
-                    words[at + NODE_WORD]));
+                    reduce(descriptors[page << program.setup().get(Arg.HUGETLB)]),
+                    words[firstWord + PAGEMAP_WORD] & pagemapMask,
+                    words[firstWord + FLAGS_WORD] & FLAGS.mask,
+                    words[firstWord + COUNT_WORD],
+                    words[firstWord + RESIDENT_WORD],
+                    words[firstWord + NODE_WORD]));
         }
         return states;
     }
 
     /**
-     * Whether {@code pagemap} and {@code smaps} tell private pages from shared ones. For hugetlb they go by a count
-     * that only PMD tables have, so in a PTE table the answer depends on what its frame was used for before. Source:
-     * {@code hugetlb_pmd_shared}.
+     * Whether {@code pagemap} and {@code smaps} reliably tell private pages from shared ones. They do not for hugetlb
+     * pages below PMD size. There, {@code hugetlb_pmd_shared} reads a count that only PMD tables have, so the answer
+     * depends on what the PTE table's frame was used for before.
      */
     static boolean reportsSharing(Program program) {
         return !program.setup().has(Arg.HUGETLB) || program.setup().get(Arg.HUGETLB) >= MIN_PMD_ORDER;
@@ -170,32 +176,32 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * The folio order of the n-th page, from 0, that a call with {@code view=each} has reported. Negative without
      * kpageflags.
      */
-    static long folioOrder(Trace trace, int index, int nth) {
-        return word(trace, index, nth * WORDS + ORDER_WORD);
+    static long folioOrder(Trace trace, int callNumber, int nth) {
+        return word(trace, callNumber, nth * WORDS + ORDER_WORD);
     }
 
     /**
      * The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0.
      */
-    public static long frameOrSwapEntry(Trace trace, int index) {
-        return frameOrSwapEntry(trace, index, 0);
+    public static long frameOrSwapEntry(Trace trace, int callNumber) {
+        return frameOrSwapEntry(trace, callNumber, 0);
     }
 
-    static long frameOrSwapEntry(Trace trace, int index, int nth) {
-        return word(trace, index, nth * WORDS + PAGEMAP_WORD) & FRAME_OR_SWAP_ENTRY;
+    static long frameOrSwapEntry(Trace trace, int callNumber, int nth) {
+        return word(trace, callNumber, nth * WORDS + PAGEMAP_WORD) & FRAME_OR_SWAP_ENTRY;
     }
 
-    private static long word(Trace trace, int index, int position) {
-        long[] words = trace.pageStates(index);
+    private static long word(Trace trace, int callNumber, int position) {
+        long[] words = trace.pageStates(callNumber);
         return words == null ? 0 : words[position];
     }
 
     /** Reduces a descriptor to the bits that {@link #PTE} names. */
-    private static long pte(long descriptor) {
+    private static long reduce(long descriptor) {
         if ((descriptor & VALID) == 0) {
-            return descriptor == 0 ? 0 : INVALID;
+            return descriptor == 0 ? 0 : NON_PRESENT;
         }
-        long hardwareBits = descriptor & PTE.mask & ~(INVALID | BLOCK);
+        long hardwareBits = descriptor & PTE.mask & ~(NON_PRESENT | BLOCK);
         return (descriptor & PAGE_DESCRIPTOR) == 0 ? hardwareBits | BLOCK : hardwareBits;
     }
 
@@ -246,8 +252,12 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them.
      */
     Map<String, String> pteFacts(long descriptor) {
-        boolean protNone = pte == INVALID && has("present");
-        return PTE.facts(protNone ? pte(descriptor | VALID) & ~VALID | INVALID : pte);
+        boolean protNone = pte == NON_PRESENT && has("present");
+        if (!protNone) {
+            return PTE.facts(pte);
+        }
+        long bitsIfValid = reduce(descriptor | VALID);
+        return PTE.facts((bitsIfValid & ~VALID) | NON_PRESENT);
     }
 
     Map<String, String> pagemapFacts() {

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Parses the VMAs of the test range in {@code /proc/PID/smaps}: see proc_pid_smaps(5). */
+/**
+ * Parses {@code /proc/PID/smaps} (see proc_pid_smaps(5)) for the VMAs in the <em>test range</em>, the addresses on
+ * which a program's calls work. Addresses become page numbers within that range, so two kernels can be compared.
+ */
 final class Smaps {
     /** The most pages that a program has. The executor's own mappings are further away. */
     private static final int MAX_PAGES = Arg.PAGES.max();
@@ -53,7 +56,9 @@ final class Smaps {
     }
 
     /**
-     * Returns {@code maps} and each field that is not 0 in all VMAs, with a list of the values in address order.
+     * Returns the values of each field for all VMAs in address order, such as {@code 4 kB / 0 kB} for
+     * {@code Rss in smaps}. A field that is 0 everywhere is left out. The key {@code maps} describes the VMAs
+     * themselves.
      *
      * @param range the numbers of a {@link TestRange} in hexadecimal, as the executor reports them
      */
@@ -69,8 +74,8 @@ final class Smaps {
     }
 
     /**
-     * Returns the sum of each field with a size over the test range, in kB. The other VMAs tell which fields the kernel
-     * has.
+     * Returns the sum over the test range of each field that is given in kB. A field that only other VMAs have gets 0,
+     * which shows that the kernel has it.
      */
     static Map<String, Long> totals(String range, List<String> lines) {
         TestRange testRange = TestRange.parse(range);

@@ -9,9 +9,10 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 
 /**
- * The counters of a settled kernel with no program running, or the difference between two such readings.
+ * One reading of a kernel's {@link LeakCounter}s, or the difference between two readings. A reading is taken when no
+ * program runs and the kernel has settled, that is, has finished its deferred work.
  *
- * @param counters the value of each leak counter that the kernel has, with those first that say most about a leak
+ * @param counters the value of each leak counter that the kernel has; those that identify a leak best come first
  * @param vmstat the count of each of the {@link #EVENTS}
  */
 public record Usage(Map<LeakCounter, Long> counters, Map<String, Long> vmstat) {

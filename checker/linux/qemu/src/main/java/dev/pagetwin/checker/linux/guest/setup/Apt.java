@@ -16,16 +16,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs apt with a private configuration for one suite and architecture. It installs nothing and uses none of the host's
- * apt state except the proxy settings.
+ * Downloads and unpacks Debian packages without installing them, so no root is needed.
+ *
+ * <p>It runs the host's apt with a private configuration for one suite (a Debian release) and one architecture. Of the
+ * host's apt state, only the proxy settings are used. The first query fetches the suite's package lists, and apt
+ * verifies all downloads against their signatures.
  */
 final class Apt {
     private static final String EXPIRED = "is expired";
 
-    private static final Duration LIMIT = Duration.ofMinutes(15);
+    private static final Duration TIMEOUT = Duration.ofMinutes(15);
 
     /** A package in the output of {@code apt-cache show}. */
-    private static final String SHOWN = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
+    private static final String NAME_AND_VERSION = "(?s)^Package: (\\S+).*?^Version: (\\S+)";
 
     private final Path directory;
     private final Suite suite;
@@ -77,7 +80,7 @@ final class Apt {
         }
         progress.accept("fetching what " + suite.word() + " has");
         configure();
-        Subprocess.Result result = apt("apt-get -q update --error-on=any", List.of(), directory);
+        Subprocess.Result result = runApt("apt-get -q update --error-on=any", List.of(), directory);
         if (!result.succeeded()) {
             String hint = result.errorLine().contains(EXPIRED) ? "; use --allow-expired to accept it" : "";
             throw notFetched(result.errorLine() + hint);
@@ -96,7 +99,7 @@ final class Apt {
 
     /** The exception for a failed run of apt, given its error line. */
     private SetupException notFetched(String reason) {
-        return failure(suite.word() + " at " + mirror.sites(shared()).main() + ": cannot be fetched, ", reason);
+        return failure(suite.word() + " at " + mirror.sites(sharedDirectory()).main() + ": cannot be fetched, ", reason);
     }
 
     /** Chooses the exception by apt's own error line, which follows {@code opening} in the message. */
@@ -120,7 +123,7 @@ final class Apt {
             Files.write(directory.resolve("status"), new byte[0]);
             Files.write(
                     directory.resolve("etc/sources.list"),
-                    suite.lines(mirror.sites(shared()), keyring(), architecture));
+                    suite.lines(mirror.sites(sharedDirectory()), keyring(), architecture));
             Files.write(directory.resolve("apt.conf"), settings());
         } catch (IOException e) {
             throw Directories.failed(directory, e);
@@ -128,21 +131,21 @@ final class Apt {
     }
 
     /** The directory for keys and templates, which are fetched once for all suites. */
-    private Path shared() {
+    private Path sharedDirectory() {
         return directory.resolveSibling("shared");
     }
 
     /**
-     * Returns a keyring with bookworm's keys, which sign all that we fetch. Ubuntu 22.04 lacks them, but can verify
-     * bullseye, whose keyring package has them.
+     * Returns a keyring with the keys of Debian bookworm, which sign all that pagetwin fetches. The keyring of Ubuntu
+     * 22.04 lacks them. It can verify bullseye, though, so bullseye's keyring package is fetched, which has them.
      */
     private Path keyring() throws IOException {
-        Path host = mirror.keys(shared());
+        Path host = mirror.keys(sharedDirectory());
         if (suite == Suite.BULLSEYE
                 || Files.readString(host, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
             return host;
         }
-        Path newer = shared().resolve("newer-keys");
+        Path newer = sharedDirectory().resolve("newer-keys");
         if (!Files.exists(newer)) {
             new Apt(directory.resolveSibling("keys"), Suite.BULLSEYE, architecture, mirror, progress)
                     .install(
@@ -172,26 +175,26 @@ final class Apt {
         if (mirror.expired()) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        String host = new Subprocess("apt-config", "dump").run(directory, LIMIT).out();
+        String host = new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
         host.lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .forEach(lines::add);
         return lines;
     }
 
-    private Subprocess.Result apt(String command, List<String> packages, Path in) {
+    private Subprocess.Result runApt(String command, List<String> packages, Path in) {
         List<String> words = new ArrayList<>(List.of(command.split(" ")));
         words.addAll(packages);
         return new Subprocess(words)
                 .with("APT_CONFIG", directory.resolve("apt.conf").toString())
                 .in(in)
-                .run(directory.resolve("log"), LIMIT);
+                .run(directory.resolve("log"), TIMEOUT);
     }
 
     /** Asks apt about packages. The answer for an unknown one is empty. */
     private String query(String command, List<String> packages) {
         update();
-        return apt(command, packages, directory).out();
+        return runApt(command, packages, directory).out();
     }
 
     /** The matches of a pattern whose groups are a name and a version. */
@@ -206,11 +209,12 @@ final class Apt {
     /** These packages and their transitive dependencies. */
     List<PackageVersion> closure(List<String> names) {
         update();
-        Subprocess.Result plan = apt("apt-get -q -s --no-install-recommends install", names, directory);
+        Subprocess.Result plan = runApt("apt-get -q -s --no-install-recommends install", names, directory);
+        // A simulated install prints "Inst NAME (VERSION ..." for each package.
         return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
     }
 
-    /** Every version of the packages whose names match. A suite may keep several of a source tree. */
+    /** Every version of the {@code linux-*} packages whose names match. A suite may have several versions of one. */
     List<PackageVersion> named(Pattern names) {
         Stream<String> kernelPackages =
                 query("apt-cache pkgnames linux-", List.of()).lines();
@@ -218,16 +222,19 @@ final class Apt {
                 query(
                         "apt-cache show",
                         kernelPackages.filter(names.asMatchPredicate()).toList()),
-                SHOWN);
+                NAME_AND_VERSION);
     }
 
-    /** A package and its dependencies, filtered by name; empty if the package is unknown. */
+    /**
+     * Follows a package's dependencies on other {@code linux-*} packages, and returns the newest versions of those
+     * whose names match, the package itself included. Empty if the package is unknown.
+     */
     List<PackageVersion> withKernelDependencies(String name, Pattern names) {
         List<PackageVersion> found = new ArrayList<>();
         List<String> seen = new ArrayList<>(List.of(name));
         for (int i = 0; i < seen.size(); i++) {
             String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
-            packagesIn(newest, SHOWN).stream().limit(1).forEach(found::add);
+            packagesIn(newest, NAME_AND_VERSION).stream().limit(1).forEach(found::add);
             newest.lines()
                     .filter(line -> line.startsWith("Depends: "))
                     .flatMap(line -> Stream.of(line.split("[:,] ")))
@@ -240,7 +247,8 @@ final class Apt {
     }
 
     /** The archive that has this exact version, such as {@code trixie-security}. */
-    private String archive(PackageVersion wanted) {
+    private String archiveNameOf(PackageVersion wanted) {
+        // Each line is "NAME | VERSION | URL ARCHIVE/COMPONENT ...".
         for (String line : query("apt-cache madison", List.of(wanted.name())).split("\n")) {
             String[] columns = line.split("\\|");
             if (columns.length == 3 && columns[1].strip().equals(wanted.version())) {
@@ -253,7 +261,7 @@ final class Apt {
 
     /** Fetches packages to a directory; apt compares each with the signed lists. */
     private List<Path> download(List<String> versions, Path to) {
-        Subprocess.Result result = apt("apt-get -q download", versions, to);
+        Subprocess.Result result = runApt("apt-get -q download", versions, to);
         List<Path> packages = Directories.files(to);
         if (!result.succeeded() || packages.size() < versions.size()) {
             throw notFetched(result.errorLine());
@@ -271,6 +279,7 @@ final class Apt {
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
     Fetched install(List<String> names, Path target, Installer installer) {
         List<PackageVersion> wanted = new ArrayList<>(closure(names));
+        // The first named package goes to the front, since messages name that one.
         wanted.sort(Comparator.comparing(offered -> !offered.name().equals(names.get(0))));
         return installExactly(wanted, target, installer);
     }
@@ -286,19 +295,19 @@ final class Apt {
         List<String> versions = wanted.stream()
                 .map(offered -> offered.name() + "=" + offered.version())
                 .toList();
-        long bytes = size(versions);
+        long bytes = downloadBytes(versions);
         progress.accept("fetching " + main.name() + ", " + Directories.megabytes(bytes));
         Directories.withTemporary(directory, work -> {
             unpack(download(versions, work), work.resolve("root"), directory);
             Directories.replaceAtomically(target, to -> installer.install(work.resolve("root"), to));
         });
         String more = wanted.size() == 1 ? "" : " and " + (wanted.size() - 1) + " more";
-        String line = main.name() + " " + main.version() + more + " from " + archive(main);
+        String line = main.name() + " " + main.version() + more + " from " + archiveNameOf(main);
         return new Fetched(line + ", " + Directories.megabytes(bytes), wanted.size(), bytes);
     }
 
     /** The download size in bytes. apt prints one line per file: URL, name, size and hash. */
-    private long size(List<String> versions) {
+    private long downloadBytes(List<String> versions) {
         return query("apt-get -q download --print-uris", versions)
                 .lines()
                 .map(line -> line.split(" "))

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** The program that makes a {@link Sandbox}. */
+/** Fetches and tests bubblewrap ({@code bwrap}), the program that implements a {@link Sandbox}. */
 final class Bubblewrap {
     static final String PROGRAM = "bwrap";
 

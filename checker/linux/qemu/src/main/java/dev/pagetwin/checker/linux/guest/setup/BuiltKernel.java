@@ -23,9 +23,10 @@ public record BuiltKernel(KernelCache cache) {
     /** The magic number {@code ARM\x64} in the header of an uncompressed image. */
     private static final int MAGIC = 0x644d5241;
 
+    // The constants named *_AT are byte offsets: in the image, in its PE/COFF header, or in a section header.
     private static final int MAGIC_AT = 56;
-    private static final int GZIP = 0x8b1f;
-    private static final int ELF = 0x464c457f;
+    private static final int GZIP_MAGIC = 0x8b1f;
+    private static final int ELF_MAGIC = 0x464c457f;
     private static final int PE_AT = 60;
     private static final int PE_SECTION_COUNT_AT = 6;
     private static final int PE_OPTIONAL_SIZE_AT = 20;
@@ -69,7 +70,7 @@ public record BuiltKernel(KernelCache cache) {
         boolean modulesArePackage = modules != null && KernelPackages.isPackage(modules);
         if (KernelPackages.isPackage(paths.get(0))) {
             KernelPackages packages = new KernelPackages(cache, modulesArePackage ? inputs : paths);
-            return image(
+            return validate(
                     packages.image(),
                     modules == null || modulesArePackage ? packages.modules() : modules,
                     packages.config());
@@ -79,7 +80,7 @@ public record BuiltKernel(KernelCache cache) {
 
     private KernelImage at(Path path, @Nullable Path modules) {
         if (!Files.isDirectory(path)) {
-            return image(path, modules, null);
+            return validate(path, modules, null);
         }
         Path image = Stream.of(BUILT, BUILT + ".gz")
                 .map(path::resolve)
@@ -87,10 +88,11 @@ public record BuiltKernel(KernelCache cache) {
                 .findFirst()
                 .orElseThrow(() -> new SetupException(
                         path + ": has no " + BUILT + "; give a tree in which a kernel for arm64 was built"));
-        return image(image, modules == null ? path : modules, path.resolve(".config"));
+        return validate(image, modules == null ? path : modules, path.resolve(".config"));
     }
 
-    private KernelImage image(Path file, @Nullable Path modules, @Nullable Path config) {
+    /** Checks an image and its config, and copies the needed modules into the cache. */
+    private KernelImage validate(Path file, @Nullable Path modules, @Nullable Path config) {
         byte[] bytes = read(file);
         Matcher banner = BANNER.matcher(new String(bytes, StandardCharsets.ISO_8859_1));
         if (!banner.find()) {
@@ -117,16 +119,16 @@ public record BuiltKernel(KernelCache cache) {
     static byte[] read(Path file) {
         try {
             byte[] bytes = Files.readAllBytes(file);
-            if (word(bytes, 0, Short.BYTES) == GZIP) {
+            if (readUnsigned(bytes, 0, Short.BYTES) == GZIP_MAGIC) {
                 try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
                     bytes = in.readAllBytes();
                 }
             }
-            if (word(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
-                String hint = word(bytes, 0, Integer.BYTES) == ELF ? "; use " + BUILT + " instead of vmlinux" : "";
+            if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
+                String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC ? "; use " + BUILT + " instead of vmlinux" : "";
                 throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
             }
-            long expected = length(bytes);
+            long expected = declaredLength(bytes);
             if (bytes.length < expected) {
                 throw new SetupException(file + ": found " + bytes.length + " bytes, expected " + expected);
             }
@@ -137,22 +139,21 @@ public record BuiltKernel(KernelCache cache) {
     }
 
     /** The image size in bytes according to its PE/COFF headers; 0 if it has none. */
-    private static long length(byte[] image) {
-        int header = (int) word(image, PE_AT, Integer.BYTES);
-        int sections = (int) word(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
-        int first = header + PE_HEADER_BYTES + (int) word(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
+    private static long declaredLength(byte[] image) {
+        int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
+        int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
+        int first = header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
         long end = 0;
         for (int at = first; header > 0 && at < first + sections * SECTION_BYTES; at += SECTION_BYTES) {
-            end = Math.max(
-                    end,
-                    word(image, at + SECTION_SIZE_AT, Integer.BYTES)
-                            + word(image, at + SECTION_OFFSET_AT, Integer.BYTES));
+            long size = readUnsigned(image, at + SECTION_SIZE_AT, Integer.BYTES);
+            long offset = readUnsigned(image, at + SECTION_OFFSET_AT, Integer.BYTES);
+            end = Math.max(end, offset + size);
         }
         return end;
     }
 
     /** Reads a little-endian integer of 2 or 4 bytes; 0 if out of range. */
-    private static long word(byte[] bytes, int at, int size) {
+    private static long readUnsigned(byte[] bytes, int at, int size) {
         if (at < 0 || at + size > bytes.length) {
             return 0;
         }

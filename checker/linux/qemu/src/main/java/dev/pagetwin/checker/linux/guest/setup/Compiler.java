@@ -14,7 +14,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/** Fetches and tries a C compiler for arm64, and compiles pagetwin's own C programs. */
+/**
+ * Finds, fetches and tests gcc and binutils for arm64, and compiles pagetwin's own C programs.
+ *
+ * <p>A fetched compiler is a set of unpacked Debian packages. Each of its tools is started by a small shell script,
+ * which runs it with the packages' own loader and libraries, so it works on any distribution.
+ */
 final class Compiler {
     private static final Duration LIMIT = Duration.ofMinutes(5);
     /** gcc's options for an executable without a C library. */
@@ -22,8 +27,9 @@ final class Compiler {
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
     /**
-     * A script that uses each tool as kbuild, the executor's build and coverage do. Its arguments are the tools'
-     * prefix, the kernel's flags and the executor's options.
+     * A shell script that tests each tool as the builds of the kernel and the executor, and the reading of coverage,
+     * will use it. {@code $0} is the tools' prefix, {@code $1} the kernel's flags, and {@code $2} the executor's
+     * options.
      */
     private static final String TRIAL = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
@@ -147,7 +153,8 @@ final class Compiler {
         for (String tool : BINUTILS) {
             wrap(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
         }
-        // gcc finds each program that it starts by -B. Its -wrapper would reach only the first one of a pipeline.
+        // gcc starts these programs itself, and -B makes it find their scripts. The option -wrapper would apply only to
+        // the first program of a pipeline.
         Path start = Files.createDirectories(root.resolve("start"));
         for (Path file : Directories.files(root.resolve("usr"))) {
             String name = Directories.name(file).replace(TRIPLET, "");

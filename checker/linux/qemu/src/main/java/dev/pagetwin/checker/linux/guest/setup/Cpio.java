@@ -69,8 +69,7 @@ public final class Cpio {
     }
 
     /**
-     * Returns the files and directories of an archive in their order, by absolute path. That of a directory ends in
-     * "/".
+     * Returns the files and directories of an archive in their order, by absolute path. A directory's path ends in "/".
      *
      * @throws UncheckedIOException if the bytes are no archive
      */

@@ -13,7 +13,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The executor or the QEMU plugin in the cache. Each build is kept under a hash of its sources, options and compiler.
+ * Compiles and caches one of pagetwin's two C programs: the executor, which runs in the guest, or the QEMU plugin. Each
+ * build has a directory whose name is a hash of its sources, options and compiler.
  */
 record GuestProgram(KernelCache cache, CSources sources, List<String> options) {
     private static final String COMPILER_FILE = "compiler";

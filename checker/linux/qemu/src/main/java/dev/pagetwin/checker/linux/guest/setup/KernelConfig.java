@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The kernel config options that tests need, and the effect of each missing one. */
+/**
+ * Checks a kernel's config for the options that tests need. The resource {@code kernel.config} lists them in groups.
+ * The heading of each group, a comment line, says what is lost without it.
+ */
 public final class KernelConfig {
     private static final String FILE = "kernel.config";
     private static final String REQUIRED_HEADING = "required";

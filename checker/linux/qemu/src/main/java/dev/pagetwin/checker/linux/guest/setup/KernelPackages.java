@@ -17,8 +17,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The Debian packages of one kernel. Newer ones have the image in {@code linux-binary}, the modules in
- * {@code linux-modules} and the config in {@code linux-base}. A part that was not named is looked for beside the first.
+ * Finds the image, the modules and the config in the Debian packages of one kernel.
+ *
+ * <p>Older kernels are one package. Newer ones have the image in {@code linux-binary}, the modules in
+ * {@code linux-modules} and the config in {@code linux-base}. If the user has not named the package with some part, it
+ * is looked for in the directory of the first package, as a <em>sibling</em> whose name differs only in that kind.
  */
 final class KernelPackages {
     /** The prefix before the release in the name of a package's file. */
@@ -44,7 +47,8 @@ final class KernelPackages {
     }
 
     /**
-     * Unpacks a package, and returns its directory. That is named by content, since another run may be booting from it.
+     * Unpacks a package, and returns its directory. The directory is named by a hash of the package, so it is never
+     * replaced while another run boots from it.
      */
     static Path unpack(KernelCache cache, Path archive) {
         Path root = cache.ownKernelsDirectory().resolve(Digest.of(Directories.bytes(archive)));
@@ -106,8 +110,8 @@ final class KernelPackages {
     }
 
     /**
-     * Returns the unpacked package that has a file with such a name, or null. After the named packages, the siblings of
-     * these kinds are tried.
+     * Returns the directory of the package that has a file with a matching name, or null. The user's packages are tried
+     * first, and then the siblings of the given kinds.
      */
     private @Nullable Path packageWith(Predicate<String> name, String... kinds) {
         List<Path> holders = roots.entrySet().stream()

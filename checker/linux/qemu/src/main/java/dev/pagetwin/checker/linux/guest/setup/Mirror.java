@@ -58,11 +58,17 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /**
-     * Finds Debian's archives among apt's index targets. Vendors reuse Debian's suite names, so the most telling line
-     * wins.
+     * Finds Debian's archives among the host's apt sources, given as lines of {@code SUITE COMPONENT URL}. Other
+     * vendors reuse Debian's suite names, so these signs are tried from the most reliable to the least:
+     *
+     * <ol>
+     *   <li>a Debian suite with {@code -updates};
+     *   <li>a Debian suite at a URL whose path is {@code /debian};
+     *   <li>any line with a Debian codename.
+     * </ol>
      */
     static Optional<Sites> sitesIn(String targets) {
-        // Beside the updates of another distribution, a Debian suite without updates is a vendor's.
+        // If the host gets updates of another distribution, any line with a Debian suite belongs to a vendor.
         String others = site(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
         return site(targets, SUITE + "-updates main .*")
                 .or(() -> site(others, SUITE + " main \\w+://[^/]+/debian"))
@@ -92,8 +98,8 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /**
-     * A file below the {@code /usr/share} that the keyring is in. If it is not installed, the host's apt downloads and
-     * verifies its package, which needs no root.
+     * Returns a file of a package, given by its path below {@code /usr/share}. If the package is not installed, the
+     * host's apt downloads and verifies it, which needs no root.
      */
     private Path hostFile(String file, String packageName, Path scratch) {
         Path installed = Directories.parent(keyring).resolveSibling(file);
@@ -120,6 +126,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         return Setup.onPath(List.of("apt-get")).get(0).toString();
     }
 
+    /** The URL in the first line that matches the pattern. */
     private static Optional<String> site(String targets, String pattern) {
         return targets.lines()
                 .filter(line -> line.matches(pattern))

@@ -58,6 +58,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
         Path unpack(Path module) throws IOException;
     }
 
+    /** Picks the needed modules and their dependencies from some files, and returns them unpacked, in load order. */
     private static List<Path> required(List<Path> files, Unpacker unpacker) throws IOException {
         Map<String, Path> pending = new TreeMap<>();
         files.stream()

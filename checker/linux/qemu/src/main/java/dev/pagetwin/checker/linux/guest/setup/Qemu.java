@@ -28,7 +28,10 @@ final class Qemu {
     static final String TRIAL_IMAGE = "trial-image";
     private static final int TRIAL_MEGABYTES = 8;
 
-    /** The hypercall, which makes the plugin look for registers and memory, and PSCI's SYSTEM_OFF. */
+    /**
+     * The code of a tiny test image: the hypercall, which makes the plugin look for registers and memory, and then
+     * PSCI's SYSTEM_OFF.
+     */
     private static final List<Integer> TRIAL = List.of(
             Protocol.HYPERCALL,
             0x52800100 /* mov w0, 8 */,
@@ -76,7 +79,7 @@ final class Qemu {
         ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL.forEach(code::putInt);
         Files.write(vm.image(), code.array());
-        // The plugin reads the changed instructions, and reports its coverage when QEMU ends.
+        // The plugin needs some input at its start, for which zeros do. It prints its coverage when QEMU ends.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
         command.addAll(vm.confinedCommand());
         // QEMU opens the console by name, and here stderr is a file outside the sandbox.

@@ -27,12 +27,23 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Fetches and builds what a guest needs, unless it is cached. */
+/**
+ * Provides all that is needed to build and boot a kernel, and keeps it in the {@link KernelCache}:
+ *
+ * <ul>
+ *   <li>three tools: QEMU, a cross compiler for arm64, and bubblewrap, which sandboxes the other two;
+ *   <li>pagetwin's two C programs: the QEMU plugin, and the executor, which is the guest's init process;
+ *   <li>Debian's ("stock") kernels, their sources, and a C library for the guest.
+ * </ul>
+ *
+ * <p>Each is obtained on first use. A tool is taken from the cache or from PATH if it passes a <em>trial</em>, a short
+ * test run. Otherwise it is fetched with {@link Apt}. All work on the cache is done under the {@link SetupLock}.
+ */
 public final class Setup {
     /** The memory of a NUMA node that suffices for a distribution's kernel. */
     public static final int DEFAULT_MEGABYTES = 192;
 
-    private static final int PMD_MEGABYTES = 384;
+    private static final int EXTRA_MEGABYTES_FOR_16K_PAGES = 384;
 
     /** The offset of the flags in the header of an arm64 Image. Bits 1 and 2 give the page size. */
     private static final int IMAGE_FLAGS = 24;
@@ -45,12 +56,14 @@ public final class Setup {
     private final Mirror mirror;
     private final Consumer<String> log;
     private final Consumer<String> progress;
+    /** The apt configuration for each suite and architecture. It is valid only while the lock is held. */
     private final Map<String, Apt> apts = new HashMap<>();
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
     /** Names this run's directory for apt. The apt of a killed run may still lock and write its own. */
     private final String aptSession = UUID.randomUUID().toString();
 
+    /** Whether tools on PATH may be used. */
     private boolean usesPath = true;
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost host;
@@ -102,21 +115,21 @@ public final class Setup {
      * @throws SetupException if a tool or a kernel cannot be had
      */
     public void run(List<String> kernels, @Nullable Path qemu) {
-        List<KernelVersion> flavours =
+        List<KernelVersion> versions =
                 kernels.stream().map(KernelVersion::of).distinct().toList();
         locked(() -> {
             if (qemu != null) {
                 tryQemu(qemu.toAbsolutePath(), plugin());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
             }
-            if (!missing(true).isEmpty()) {
+            if (!missingPrograms(/* needsCrossCompiler= */ true).isEmpty()) {
                 // Report all missing tools together, so that the user installs them in one go.
-                require(missingForBuilds());
+                requireNoneMissing(missingForBuilds());
             }
-            Path program = host().qemu();
-            for (KernelVersion flavour : flavours) {
-                KernelImage image = kernel(flavour);
-                configure(image, DEFAULT_MEGABYTES);
+            Path program = workingQemu().qemu();
+            for (KernelVersion version : versions) {
+                KernelImage image = kernel(version);
+                guestFor(image, DEFAULT_MEGABYTES);
                 log.accept("kernel " + image.name() + ": " + image.release() + " is ready");
             }
             log.accept("QEMU: version " + Qemu.version(program, cache.scratch()) + ", " + program);
@@ -131,23 +144,27 @@ public final class Setup {
     public record Prepared(KernelImage image, VmConfig vm) {}
 
     /**
-     * Prepares a stock version, or paths as {@link BuiltKernel#at} takes them.
+     * Prepares a kernel for booting.
      *
+     * @param kernel one version of a stock kernel, or the paths of the user's kernel as {@link BuiltKernel#at} takes
+     *     them
+     * @param modules a separate directory or package with the modules of the user's kernel, or null
      * @throws SetupException if the kernel or a tool cannot be had
      */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
-            require(missing(GuestProgram.executor(cache).anyBuild().isEmpty()));
+            boolean mustCompileExecutor = GuestProgram.executor(cache).anyBuild().isEmpty();
+            requireNoneMissing(missingPrograms(mustCompileExecutor));
             if (BuiltKernel.names(kernel)) {
                 KernelImage own =
                         new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
-                return new Prepared(own, configure(own, DEFAULT_MEGABYTES));
+                return new Prepared(own, guestFor(own, DEFAULT_MEGABYTES));
             }
             KernelVersion version = KernelVersion.of(kernel.get(0));
             // A fetched QEMU brings the xz that unpacks the modules.
-            host();
+            workingQemu();
             KernelImage stock = kernel(version);
-            return new Prepared(stock, configure(stock, DEFAULT_MEGABYTES));
+            return new Prepared(stock, guestFor(stock, DEFAULT_MEGABYTES));
         });
     }
 
@@ -158,7 +175,7 @@ public final class Setup {
      * @throws SetupException if QEMU, the plugin or the executor cannot be had
      */
     public VmConfig vm(KernelImage image, int megabytes) {
-        return locked(() -> configure(image, megabytes));
+        return locked(() -> guestFor(image, megabytes));
     }
 
     /**
@@ -170,7 +187,7 @@ public final class Setup {
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();
         }
-        return locked(() -> vm.on(host(), image, initramfs));
+        return locked(() -> vm.on(workingQemu(), image, initramfs));
     }
 
     /**
@@ -242,18 +259,18 @@ public final class Setup {
      * @throws SetupException with all that the user must install
      */
     public void checkHost() {
-        require(locked(this::missingForBuilds));
+        requireNoneMissing(locked(this::missingForBuilds));
     }
 
     private List<String> missingForBuilds() {
-        List<String> missing = missing(true);
+        List<String> missing = missingPrograms(/* needsCrossCompiler= */ true);
         missing.addAll(HostPackages.missing(List.of("patch")));
         missing.addAll(HostPackages.missing(HostPackages.KBUILD));
         return missing;
     }
 
-    /** The programs that a guest needs, and that are not installed, cached or within apt's reach. */
-    private List<String> missing(boolean crossCompiler) {
+    /** The programs that a guest needs, that are neither installed nor cached, and that cannot be fetched. */
+    private List<String> missingPrograms(boolean needsCrossCompiler) {
         List<String> missing = new ArrayList<>();
         if (!Apt.available()) {
             if (sandbox == null && !Files.exists(cache.bubblewrapDirectory())) {
@@ -262,7 +279,7 @@ public final class Setup {
             if (!Files.exists(cache.qemuDirectory()) && !Qemu.isInstalled(cache.scratch())) {
                 missing.add(Qemu.PROGRAM);
             }
-            if (crossCompiler
+            if (needsCrossCompiler
                     && !Files.exists(cache.compilerDirectory())
                     && Compiler.onPath().isEmpty()) {
                 missing.add(Compiler.PROGRAM);
@@ -274,14 +291,15 @@ public final class Setup {
         return missing;
     }
 
-    private static void require(List<String> missing) {
+    private static void requireNoneMissing(List<String> missing) {
         if (!missing.isEmpty()) {
             throw new SetupException(HostPackages.advice(missing));
         }
     }
 
-    private VmConfig configure(KernelImage image, int megabytes) {
-        VmHost qemu = host();
+    /** Describes the guest that boots an image, and builds its initramfs. */
+    private VmConfig guestFor(KernelImage image, int megabytes) {
+        VmHost qemu = workingQemu();
         GuestProgram.Binary init = executor();
         Path initramfs = new GuestFiles(cache).initramfs(init.file(), image.modules());
         ToolVersions versions = qemu.versions().withExecutorCompiler(init.compiler());
@@ -292,7 +310,7 @@ public final class Setup {
     private GuestProgram.Binary executor() {
         GuestProgram.Binary binary = executor;
         if (binary == null) {
-            // A compiler that is still to be fetched must not be stood in for by the one on PATH.
+            // If PATH is ignored, fetch the compiler first, so that a cached build by another compiler is not taken.
             List<Path> installed = usesPath ? Compiler.installed(cache) : List.of(crossGcc());
             binary = GuestProgram.executor(cache).get(installed, this::crossGcc);
             executor = binary;
@@ -306,7 +324,7 @@ public final class Setup {
 
     private GuestProgram.Binary plugin() {
         return GuestProgram.plugin(cache).get(onPath(List.of("cc")), () -> {
-            require(HostPackages.missing(List.of("cc")));
+            requireNoneMissing(HostPackages.missing(List.of("cc")));
             return onPath(List.of("cc")).get(0);
         });
     }
@@ -319,7 +337,7 @@ public final class Setup {
             byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
             boolean has16kPages =
                     header.length > IMAGE_FLAGS && (header[IMAGE_FLAGS] & PAGE_SIZE_MASK) == PAGE_SIZE_16K;
-            return has16kPages ? PMD_MEGABYTES : 0;
+            return has16kPages ? EXTRA_MEGABYTES_FOR_16K_PAGES : 0;
         } catch (IOException e) {
             throw Directories.failed(image, e);
         }
@@ -368,10 +386,15 @@ public final class Setup {
     }
 
     /**
-     * A program that passes its trial: the cached one, or else one from PATH. If those fail, one is fetched. The cache
-     * has one only if the user chose it, or those on PATH would not do.
+     * Returns a working tool. The cached copy is tried if there is one, and otherwise those on PATH. If none passes its
+     * trial, the tool is fetched. The cached copy comes first because it exists only if the user chose it, or if those
+     * on PATH have failed before.
+     *
+     * @param name the tool's name in the log
+     * @param trial tests a candidate, and throws {@link SetupException} if it does not work
+     * @param fetch downloads the tool to {@code cached}
      */
-    private <T> T choose(
+    private <T> T findOrFetch(
             String name, Path cached, List<Path> onPath, Function<Path, T> trial, Supplier<Apt.Fetched> fetch) {
         List<Path> candidates = new ArrayList<>();
         if (Files.exists(cached)) {
@@ -383,7 +406,7 @@ public final class Setup {
             try {
                 return trial.apply(program);
             } catch (SetupException e) {
-                if (trialsMustFail()) {
+                if (isInterruptedOrDiskFull()) {
                     throw e;
                 }
                 log.accept(name + ": passing over " + e.getMessage());
@@ -401,7 +424,7 @@ public final class Setup {
     }
 
     /** After Ctrl-C or on a full disk every trial fails, which says nothing about the program. */
-    private boolean trialsMustFail() {
+    private boolean isInterruptedOrDiskFull() {
         return stop.requested() || DiskSpace.shortage(cache.root()).isPresent();
     }
 
@@ -411,7 +434,7 @@ public final class Setup {
         }
         Path directory = cache.bubblewrapDirectory();
         try {
-            sandbox = choose(
+            sandbox = findOrFetch(
                     "sandbox",
                     directory.resolve(Bubblewrap.PROGRAM),
                     onPath(List.of(Bubblewrap.PROGRAM)),
@@ -419,7 +442,7 @@ public final class Setup {
                     () -> Bubblewrap.fetch(hostApt(), directory));
             return sandbox;
         } catch (SetupException e) {
-            if (!trialsMustFail()) {
+            if (!isInterruptedOrDiskFull()) {
                 Bubblewrap.discard(directory);
             }
             throw new SetupException(
@@ -435,12 +458,12 @@ public final class Setup {
     }
 
     /** A QEMU that has passed its trial, and the sandbox in which it did. */
-    private VmHost host() {
+    private VmHost workingQemu() {
         if (host == null) {
-            // Neither a missing sandbox nor a missing host compiler is a reason to fetch another QEMU.
+            // Get the sandbox and the plugin first. If that failed within QEMU's trial, another QEMU would be fetched.
             sandbox();
             GuestProgram.Binary plugin = plugin();
-            host = choose(
+            host = findOrFetch(
                     "QEMU",
                     cache.qemuDirectory().resolve(Qemu.PROGRAM),
                     onPath(List.of(Qemu.PROGRAM)),
@@ -463,7 +486,7 @@ public final class Setup {
         if (toolchain == null) {
             sandbox();
             Path directory = cache.compilerDirectory();
-            Toolchain gnu = choose(
+            Toolchain gnu = findOrFetch(
                     "compiler",
                     Compiler.in(directory),
                     Compiler.onPath(),
@@ -474,6 +497,7 @@ public final class Setup {
         return toolchain;
     }
 
+    /** Returns a stock kernel from the cache, or fetches it. */
     private KernelImage kernel(KernelVersion wanted) {
         String asked = wanted.version() + wanted.pages();
         for (KernelImage image : cache.kernels()) {

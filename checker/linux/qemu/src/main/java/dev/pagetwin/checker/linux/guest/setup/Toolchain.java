@@ -12,11 +12,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * gcc and binutils for arm64, with a sandbox in which they run. What a series has built is untrusted input to them.
+ * gcc and binutils for arm64, with the sandbox in which they run. They need one because the files that they read were
+ * built from a patch, which is not trusted.
  *
  * @param prefix what precedes {@code gcc}, {@code ld} and the other tools in their paths: kbuild's
  *     {@code CROSS_COMPILE}
- * @param llvm compiles and links kernels in place of gcc and ld; null for those
+ * @param llvm the clang and lld that compile and link kernels; null if gcc and ld do
  */
 public record Toolchain(
         String prefix, Sandbox sandbox, @Nullable Llvm llvm) {

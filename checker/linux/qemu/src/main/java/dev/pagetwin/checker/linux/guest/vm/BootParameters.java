@@ -4,12 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The command line of a guest's kernel. */
+/**
+ * Builds the command line of a guest's kernel. The parameters make runs repeatable and fast, and turn on the slab
+ * debugging that exposes leaks and uses after free.
+ */
 public final class BootParameters {
     /**
-     * The slab caches that a leak check leaves out, since a correct kernel keeps their objects: until memory is short,
-     * until a lazy purge, or in pools of its own. A final star matches any text. All other caches get red zones, which
-     * turn their per-CPU caches off, so that their objects are counted exactly.
+     * The slab caches that a leak check leaves out, because a correct kernel keeps their objects: until memory is
+     * short, until a lazy purge, or in pools of its own. A final star matches any text.
+     *
+     * <p>All other caches get red zones. That turns their per-CPU caches off, so their objects are counted exactly.
      */
     public static final List<String> UNCOUNTED_SLABS = List.of(
             "dentry",
@@ -47,7 +51,10 @@ public final class BootParameters {
     private static final String PAGE_POISON = "page_poison=1";
     private static final String CGROUP_MEMORY = "cgroup.memory=";
 
-    /** Only the boot console prints at once. On Linux 7 a thread serves the regular one, after a program has ended. */
+    /**
+     * Keeps the boot console, which prints at once. On Linux 7 a thread serves the regular console, so a message could
+     * appear only after the program that caused it has ended.
+     */
     public static final String CONSOLE = "console=null keep_bootcon";
 
     /** The parameters of every guest. Keep checker/linux/docs/limits.md in step with them. */
@@ -91,6 +98,7 @@ public final class BootParameters {
         return String.join(" ", words);
     }
 
+    /** Builds {@code slub_debug=}: groups of flags and cache names. Z adds red zones, P poisons, and F checks both. */
     private static String slubDebug(boolean checkPoison) {
         // Without F, SLUB writes its poison and red zones, and never looks at them again.
         String poisoned = (checkPoison ? "FZP," : "ZP,") + String.join(",", POISONED_SLABS);

@@ -5,8 +5,11 @@ import java.util.BitSet;
 import java.util.stream.IntStream;
 
 /**
- * An immutable set of kernel instructions, numbered as by {@link Trace#instruction} and stored as maximal runs. So it
- * does not depend on where interrupts have cut QEMU's blocks. {@code equals} does not compare the contents.
+ * An immutable set of kernel instructions, such as those that a call has executed. Instructions are numbered as by
+ * {@link Trace#instruction}.
+ *
+ * <p>The set is stored as maximal runs of consecutive instructions: {3, 4, 5, 9} is {@code [3, 6, 9, 10]}. So it does
+ * not depend on where interrupts have cut QEMU's translation blocks. {@code equals} does not compare the contents.
  *
  * @param bounds the first instruction of each run and the one after its last, ascending
  */
@@ -94,7 +97,7 @@ public record Code(int[] bounds) {
         return count;
     }
 
-    /** A hash that is 0 only for no instructions. */
+    /** A hash that identifies the path taken through the kernel. Only the empty set has the hash 0. */
     public int path() {
         return isEmpty() ? 0 : Arrays.hashCode(bounds) << 1 | 1;
     }

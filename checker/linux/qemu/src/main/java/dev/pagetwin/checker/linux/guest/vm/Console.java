@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** Drains QEMU's stderr, which carries the kernel's console, and cuts it into one piece for each request. */
+/**
+ * Collects the kernel's console output, which arrives on QEMU's stderr, in a background thread. The guest ends the
+ * output of each request with {@link Protocol#END_OF_CONSOLE}, and {@link #next} returns one such piece.
+ */
 final class Console {
     /** The most characters kept for one request, so that a kernel that prints without end cannot fill the heap. */
     private static final int MAX_PIECE = 1 << 20;
@@ -31,7 +34,8 @@ final class Console {
                     pieces.add(piece.toString());
                     piece.setLength(0);
                 } else if (c != '\r' && piece.length() < MAX_PIECE) {
-                    piece.append(c == '\n' || c == '\t' || c >= ' ' && c <= '~' ? (char) c : '?');
+                    boolean printable = c == '\n' || c == '\t' || (c >= ' ' && c <= '~');
+                    piece.append(printable ? (char) c : '?');
                 }
             }
         } catch (IOException e) {

@@ -4,8 +4,9 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * A way in which the executor changes, drops, splits or retries what a call asks for, or what the kernel answers. The
- * executor reports each with the result of the call in which it took effect.
+ * A way in which the executor, pagetwin's program in the guest, has deviated from making one plain system call. It may
+ * change, drop, split or retry a call, or alter the kernel's answer. The executor reports its detours with each call's
+ * result, so that a report can say what really happened.
  */
 public enum Detour {
     NOT_PREPARED("not made, and the error is that of its preparation"),

@@ -5,11 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The kernel memory that all threads have read and written during a call, in order. Stacks, their own tasks, per-CPU
- * data and interrupt handlers are left out. The plugin's {@code footprint.c} records the first 65,536 touches.
+ * The accesses to kernel memory that all threads made during a call, in order. They show the moments at which a racing
+ * call could make a difference.
+ *
+ * <p>Accesses to a thread's stack and its own task, to per-CPU data, and by interrupt handlers are left out. The
+ * plugin's {@code footprint.c} records the first 65,536 accesses, which are called touches.
  */
 public record Footprint(List<Touch> touches) {
-    /** The time of every touch after the CPU was first idle, from when on instructions no longer measure time. */
+    /** The time of a touch after the CPU has been idle. From then on, instructions no longer measure time. */
     public static final int NO_TIME = -1;
 
     public static final Footprint NONE = new Footprint(List.of());

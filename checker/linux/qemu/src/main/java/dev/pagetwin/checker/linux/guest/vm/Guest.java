@@ -18,14 +18,18 @@ import java.util.concurrent.TimeUnit;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One boot of a kernel. Not thread-safe. Every method may throw {@link GuestException}.
+ * One QEMU process with a booted kernel, and the pipes to it. {@link QemuVm} builds on this class.
  *
- * <p>The plugin ends QEMU when its pipe closes, so no guest outlives this process, however that ends.
+ * <p>Requests go to QEMU's stdin, where pagetwin's QEMU plugin reads them. The plugin answers on stdout, in the
+ * messages of {@link Protocol}. The kernel's console arrives on stderr. The plugin ends QEMU when its pipe closes, so
+ * no guest outlives this process.
+ *
+ * <p>Not thread-safe. Every method may throw {@link GuestException}.
  */
 final class Guest implements AutoCloseable {
     /**
-     * Starts every QEMU, and never ends. The sandbox dies with the thread that started it, not with the process, and a
-     * {@link VmPool} keeps a VM longer than the thread of a search lives.
+     * The thread that starts every QEMU, and never ends. A sandbox is killed when the thread that started it ends, and
+     * a {@link VmPool} keeps a VM longer than the thread of a search lives.
      */
     private static final Executor STARTER = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "qemu-starter");
@@ -34,12 +38,13 @@ final class Guest implements AutoCloseable {
     });
 
     /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
-    private static final Duration SILENCE = Duration.ofMinutes(5);
+    private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(5);
 
-    /** The same limit for a boot, which gets the instructions of several stalls. */
-    private static final Duration BOOT_SILENCE = SILENCE.multipliedBy(6);
+    /** The same limit for a boot, which may run for several times as many instructions as a call. */
+    private static final Duration BOOT_TIMEOUT = ANSWER_TIMEOUT.multipliedBy(6);
 
-    private static final int MAX_MESSAGE = 1 << 24;
+    private static final int MAX_MESSAGE_BYTES = 1 << 24;
+    /** The exit code of a process that a signal has killed is this plus the signal's number. */
     private static final int KILLED_BY_SIGNAL = 128;
     private static final Protocol.Message[] MESSAGES = Protocol.Message.values();
 
@@ -49,9 +54,11 @@ final class Guest implements AutoCloseable {
     private final Console console;
     private final Trace boot = new Trace();
     private @Nullable String lacking;
-    private Runnable awaitsGdb = () -> {};
+    /** Runs when a hook has stopped the guest for gdb. */
+    private Runnable onWaitForGdb = () -> {};
     private int pageSize;
-    private boolean stopped;
+    /** Whether the kernel has stalled or panicked. */
+    private boolean halted;
     private boolean closed;
 
     private Guest(Sandbox sandbox, Process qemu) {
@@ -95,7 +102,7 @@ final class Guest implements AutoCloseable {
         return pageSize;
     }
 
-    /** What this QEMU lacks for snapshots, or null. */
+    /** Names what this QEMU lacks for taking snapshots. Null if it can take them. */
     @Nullable
     String lacking() {
         return lacking;
@@ -103,7 +110,7 @@ final class Guest implements AutoCloseable {
 
     /** Returns whether the guest takes requests. After a panic or a stall it takes only a restore. */
     boolean alive() {
-        return !closed && !stopped;
+        return !closed && !halted;
     }
 
     boolean hasEnded() {
@@ -112,9 +119,10 @@ final class Guest implements AutoCloseable {
 
     void restore(Protocol.Snapshot snapshot) {
         byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
-        if (stopped) {
-            stopped = false;
-            // Which CPU QEMU runs next depends on the one that it has left. The second restore leaves the usual one.
+        if (halted) {
+            halted = false;
+            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any.
+            // So restore twice: the first restore makes QEMU leave the usual CPU.
             send(request);
         }
         send(request);
@@ -122,7 +130,7 @@ final class Guest implements AutoCloseable {
 
     /** Installs hooks for the next exchange. */
     void install(Hooks hooks) {
-        awaitsGdb = hooks.stopped();
+        onWaitForGdb = hooks.stopped();
         send(Protocol.hooks(hooks));
     }
 
@@ -146,8 +154,9 @@ final class Guest implements AutoCloseable {
      */
     Trace exchange(byte[] request, Trace trace) {
         send(request);
+        // A watchdog: unless the future is completed with true in time, QEMU is killed, which ends the read.
         CompletableFuture<Boolean> answered = new CompletableFuture<>();
-        Duration limit = trace == boot ? BOOT_SILENCE : SILENCE;
+        Duration limit = trace == boot ? BOOT_TIMEOUT : ANSWER_TIMEOUT;
         answered.completeOnTimeout(false, limit.toSeconds(), TimeUnit.SECONDS).thenAccept(inTime -> {
             if (!inTime) {
                 sandbox.kill(qemu);
@@ -156,7 +165,7 @@ final class Guest implements AutoCloseable {
         try {
             receive(trace, answered);
         } catch (IOException e) {
-            throw ended(answered, limit);
+            throw describeExit(answered, limit);
         } catch (IndexOutOfBoundsException | BufferUnderflowException | IllegalArgumentException e) {
             close();
             throw new GuestException("the guest sent garbage, expected a message of the executor");
@@ -166,26 +175,27 @@ final class Guest implements AutoCloseable {
         return trace;
     }
 
+    /** Reads messages into the trace, up to the one that ends the request. */
     private void receive(Trace trace, CompletableFuture<Boolean> answered) throws IOException {
         Protocol.Message type;
         do {
-            ByteBuffer header = next(3 * Integer.BYTES);
+            ByteBuffer header = readBytes(3 * Integer.BYTES); // type, call and size of the payload
             type = MESSAGES[header.getInt()];
             int call = header.getInt();
-            ByteBuffer payload = next(Objects.checkIndex(header.getInt(), MAX_MESSAGE));
+            ByteBuffer payload = readBytes(Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES));
             switch (type) {
                 case READY -> pageSize = payload.getInt();
                 case LACKING ->
                     lacking = StandardCharsets.US_ASCII.decode(payload).toString();
                 case STOPPED -> {
-                    // A user may take any time.
+                    // Turns the watchdog off, since the user may spend any time in gdb.
                     answered.complete(true);
-                    awaitsGdb.run();
+                    onWaitForGdb.run();
                 }
                 default -> trace.add(type, call, payload);
             }
-            stopped = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
-        } while (!stopped && type != Protocol.Message.READY && type != Protocol.Message.STEP);
+            halted = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
+        } while (!halted && type != Protocol.Message.READY && type != Protocol.Message.STEP);
         trace.finish(trace.end(), console.next());
         if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
@@ -193,14 +203,14 @@ final class Guest implements AutoCloseable {
         }
     }
 
-    private ByteBuffer next(int size) throws IOException {
+    private ByteBuffer readBytes(int size) throws IOException {
         byte[] bytes = new byte[size];
         messages.readFully(bytes);
         return Protocol.buffer(bytes);
     }
 
     /** Waits for a QEMU that has closed its output, and describes how it ended. */
-    private GuestException ended(CompletableFuture<Boolean> answered, Duration limit) {
+    private GuestException describeExit(CompletableFuture<Boolean> answered, Duration limit) {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
         close();

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A part of a kernel's state after a call: the frames and swap slots at the ends of the call's range, before it and
- * after it, with every entry of a page table that refers to one of them. The plugin's {@code state.c} reads it.
+ * An excerpt of the kernel's memory state after a call, which the plugin's {@code state.c} reads from the kernel's data
+ * structures. It has the page frames and swap slots that the first and last page of the call's range used before and
+ * after the call, and every page table entry that refers to one of those.
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
     /** The value of a {@code slot} field that names no swap entry. */
@@ -49,6 +50,13 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         }
     }
 
+    /**
+     * A swap slot.
+     *
+     * @param entry the device and offset, see {@link #name}
+     * @param count the swap count
+     * @param savedTags whether the kernel holds saved MTE tags for the slot
+     */
     public record Slot(long entry, Use use, long count, boolean savedTags) {
         /** Formats a swap entry as its device and offset, such as {@code 0:12}. */
         public static String name(long entry) {
@@ -61,7 +69,8 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
      *
      * @param process the process's index in the kernel's list, among those that have an address space
      * @param exclusive whether a swap entry is marked exclusive
-     * @param blockFolios 1 or 2, as the ends of its contpte block or PMD mapping are in one folio or not; else 0
+     * @param blockFolios 0 unless the entry is part of a contpte block or a PMD mapping; then 1 if the block's first
+     *     and last page are in the same folio, and 2 if they are not
      */
     public record Mapping(
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {

@@ -3,20 +3,22 @@ package dev.pagetwin.checker.linux.guest.vm;
 import java.util.Map;
 
 /**
- * The plugin's actions at the entries of some kernel functions. The guest cannot notice that, whereas a higher log
- * level or ftrace would move every race. The coverage of such a run lacks the first block of these functions.
+ * Actions that the QEMU plugin takes when the kernel enters certain functions, such as copying a log record or stopping
+ * for gdb. The guest cannot notice them, whereas a higher log level or ftrace would change the timing of every race.
+ * The coverage of a run with hooks lacks the first block of the hooked functions.
  *
- * @param points by the first instruction of a function, numbered as by {@link Trace#instruction}
- * @param call counted from 1. {@link Kind#STOP} is due from its start, and {@link Kind#INTERRUPT} follows its thread.
+ * @param points the action for each hooked function, by its first instruction (see {@link Trace#instruction})
+ * @param call the number of a call, from 1. {@link Kind#STOP} is active from the start of this call, and
+ *     {@link Kind#INTERRUPT} follows its thread
  * @param stopped runs when the guest waits for gdb
  */
 public record Hooks(Map<Integer, Hooks.Kind> points, int call, Runnable stopped) {
     /** The action at a hooked instruction. */
     public enum Kind {
         NONE,
-        /** The function's third argument is a record of printk's ring buffer. */
+        /** Notes the record that is being reserved in printk's ring buffer, which is the function's third argument. */
         RESERVE,
-        /** Adds that record to {@link Trace#log}. */
+        /** Adds the reserved record to {@link Trace#log}. */
         COMMIT,
         /** Stops the guest, once. It must be one of {@link VmConfig#withGdb}. */
         STOP,

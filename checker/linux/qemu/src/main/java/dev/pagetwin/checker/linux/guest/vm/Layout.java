@@ -11,8 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The addresses, offsets and constants by which the plugin reads a kernel's pages and swap slots. A build finds them
- * with {@code layout.c}.
+ * Tells the QEMU plugin where one kernel build keeps its data: addresses of variables, offsets of fields, and
+ * constants, each under a name such as {@code TASK_MM}. A build finds them with {@code layout.c}.
+ *
+ * <p>The plugin needs them to read pages and swap slots ({@link GuestState}) and to record a {@link Footprint}.
+ * Whatever needs a missing value is not read. {@link #argument} passes the values to the plugin.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */
@@ -49,7 +52,10 @@ public record Layout(Map<String, Long> values) {
 
         private final List<List<String>> groups;
 
-        /** A part needs all names of its first group and, if there are more groups, all names of one of them. */
+        /**
+         * Each argument is a list of names, separated by spaces. All names of the first are required. Any further
+         * arguments are alternatives for different kernel versions, of which one must be complete.
+         */
         Part(String... groups) {
             this.groups =
                     Stream.of(groups).map(names -> List.of(names.split(" "))).toList();
@@ -70,7 +76,7 @@ public record Layout(Map<String, Long> values) {
         return new Layout(values);
     }
 
-    /** The names that keep a part from being read. */
+    /** The names whose absence keeps a part from being read. Of alternatives, the most complete one counts. */
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {

@@ -5,8 +5,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The memory options that a kernel's config turns on by default. Guests boot without them, unless pagetwin has built
- * the kernel with them.
+ * The memory options that a kernel's config turns on by default: init_on_alloc, CMA, MGLRU and KASAN with hardware
+ * tags. Guests normally boot with these off. For a kernel that pagetwin has built with them, {@link #parameters} keeps
+ * them on, and {@link #inForce} checks what the booted kernel really uses.
  *
  * @param cmaMegabytes the size of the CMA area; 0 if there is none
  */
@@ -15,7 +16,8 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
             new MemoryOptions(/* initOnAlloc= */ false, 0, /* mglru= */ false, /* hardwareKasan= */ false);
 
     /**
-     * The kernel says what it has turned on at the level KERN_INFO. The sysctl takes effect just before init starts.
+     * Makes the boot print KERN_INFO messages, in which the kernel says what it has turned on. The sysctl lowers the
+     * log level again just before init starts.
      */
     private static final String VERBOSE_BOOT = "loglevel=7 sysctl.kernel.printk=5 ";
 
@@ -55,7 +57,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
             words.append("cma=" + cmaMegabytes + "M@" + start + "M-" + (start + nodeMegabytes) + "M ");
         }
         if (mglru) {
-            // The executor reads this one.
+            // This parameter is for the executor, not for the kernel.
             words.append("keep_mglru=1 ");
         }
         if (hardwareKasan) {
@@ -86,6 +88,7 @@ public record MemoryOptions(boolean initOnAlloc, int cmaMegabytes, boolean mglru
     static List<String> inForce(String bootLog, String lruGen, String swaps) {
         Matcher cma = CMA_MESSAGE.matcher(bootLog);
         Matcher kasan = KASAN_MESSAGE.matcher(bootLog);
+        // Bit 0 of lru_gen/enabled is the main switch, so MGLRU is on if the last hex digit is odd.
         return List.of(
                 bootLog.contains("heap alloc:on") ? "init_on_alloc" : "no init_on_alloc",
                 cma.find() ? cma.group(1) + " MB of CMA" : "no CMA",

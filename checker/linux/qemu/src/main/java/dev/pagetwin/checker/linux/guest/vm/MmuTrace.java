@@ -15,18 +15,28 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Decodes the plugin's events into those of the specification. Descriptors, TLBI and DSB are as in the Arm ARM. */
+/**
+ * What a kernel has done to user page tables and TLBs during a request.
+ *
+ * <p>The QEMU plugin reports each store to a page table, each TLB invalidation (TLBI), each barrier (DSB) and a few
+ * other events as a binary {@code struct event} (see {@link Protocol}). This class decodes them into the
+ * specification's {@link MmuEvent}s, so that {@link #check} can apply its rules. A <em>descriptor</em> is the 64-bit
+ * value of a page table entry. Descriptors and instructions are encoded as in the Arm Architecture Reference Manual.
+ */
 public final class MmuTrace {
-    /** The offsets in {@code struct event}. */
+    /** The byte offsets of the fields of {@code struct event}. Its type is at offset 0. */
     private static final int SHIFT = 1, CPU = 2, CPUS = 3, ATOMIC = 4, BBM_LEVEL = 5, PAGE_BITS = 6;
 
     private static final int ASID = 8, THREAD = 16, ADDRESS = 24, WAS = 32, NOW = 40, STACK = 48;
     static final int SIZE = STACK + Protocol.EVENT_FRAMES * Long.BYTES;
 
     /** The index of the tagged memory type in Linux's MAIR_EL1, since 5.13. */
-    private static final int TAGGED = 1;
+    private static final int TAGGED_MEMORY_TYPE = 1;
 
-    /** Memory type, shareability and not-global. Privileged execute-never joins them as bit 0. */
+    /**
+     * The descriptor bits for memory type (2 to 4), shareability (8 and 9) and not-global (11). In a decoded
+     * descriptor, bit 0 of the attributes holds privileged execute-never.
+     */
     private static final long ATTRIBUTES = 7 << 2 | 3 << 8 | 1 << 11;
 
     /** No larger block exists with 48 address bits. */
@@ -49,6 +59,7 @@ public final class MmuTrace {
 
     private static final Event[] TYPES = Event.values();
 
+    /** One message of the plugin, with the index in {@link #events} of its first event. */
     private record Message(int call, int firstEvent, ByteBuffer bytes) {}
 
     private final List<Message> messages = new ArrayList<>();
@@ -106,7 +117,7 @@ public final class MmuTrace {
         int at = (index - message.firstEvent) * SIZE;
         long[] stack = IntStream.range(0, Protocol.EVENT_FRAMES)
                 .mapToLong(i -> message.bytes.getLong(at + STACK + i * Long.BYTES))
-                .takeWhile(address -> address < 0)
+                .takeWhile(address -> address < 0) // kernel addresses have the top bit set
                 .toArray();
         return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS), bbmLevel());
     }
@@ -147,7 +158,8 @@ public final class MmuTrace {
     }
 
     private static MmuEvent.Entry entry(int asid, long page, int pageBits, int shift) {
-        return new MmuEvent.Entry(asid, page, 1L << shift - pageBits, ContpteRule.blockSize(pageBits, shift));
+        long pages = 1L << (shift - pageBits);
+        return new MmuEvent.Entry(asid, page, pages, ContpteRule.blockSize(pageBits, shift));
     }
 
     /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */
@@ -165,7 +177,8 @@ public final class MmuTrace {
         long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
         boolean leaf = shift == pageBits;
         boolean block = (bits & PAGE_OR_TABLE) == 0;
-        if (!bit(bits, VALID_BIT) || block && (leaf || shift > MAX_BLOCK_BITS)) {
+        boolean blockNotAllowed = leaf || shift > MAX_BLOCK_BITS;
+        if (!bit(bits, VALID_BIT) || (block && blockNotAllowed)) {
             return null;
         }
         if (!leaf && !block) {
@@ -173,21 +186,33 @@ public final class MmuTrace {
         }
         long memoryType = field(bits, 2, 3);
         boolean dirty = !bit(bits, READ_ONLY_BIT);
+        boolean tagged = memoryType == TAGGED_MEMORY_TYPE;
+        boolean executable = !bit(bits, UXN_BIT);
+        boolean writable = dirty || bit(bits, DBM_BIT);
+        int attributes = (int) ((bits & ATTRIBUTES) | field(bits, PXN_BIT, 1));
         return new Descriptor(
                 frame,
                 /* table= */ false,
                 bit(bits, CONTIGUOUS_BIT),
-                memoryType == TAGGED,
+                tagged,
                 bit(bits, USER_BIT),
-                !bit(bits, UXN_BIT),
-                dirty || bit(bits, DBM_BIT),
+                executable,
+                writable,
                 dirty,
                 bit(bits, SOFTWARE_DIRTY_BIT),
                 bit(bits, ACCESSED_BIT),
                 bit(bits, SPECIAL_BIT),
-                (int) (bits & ATTRIBUTES | field(bits, PXN_BIT, 1)));
+                attributes);
     }
 
+    /**
+     * Decodes a TLBI instruction from its fields CRm and op2.
+     *
+     * <pre>
+     * CRm: 1 outer shareable, 3 inner shareable, 7 local; 5, 2 and 6 are their range forms
+     * op2: 0 VMALLE1, 1 VAE1, 2 ASIDE1, 3 VAAE1, 5 VALE1, 7 VAALE1
+     * </pre>
+     */
     static Invalidated tlbi(int instruction, long operand, int pageBits, int cpu) {
         long crm = field(instruction, 8, 4);
         long op2 = field(instruction, 5, 3);
@@ -206,8 +231,8 @@ public final class MmuTrace {
     }
 
     /**
-     * The pages that a TLBI names. An instruction for another translation granule need not do anything, so its {@code
-     * end} is 0.
+     * The pages that a TLBI names, from {@code first} up to but not including {@code end}. A CPU may ignore an
+     * instruction that names another page size (translation granule) than it uses, so {@code end} is then 0.
      *
      * @param level the hinted level of the leaf entry; 0 for no hint
      */
@@ -259,7 +284,7 @@ public final class MmuTrace {
     }
 
     private static long field(long bits, int lowest, int width) {
-        return bits >>> lowest & (1L << width) - 1;
+        return (bits >>> lowest) & ((1L << width) - 1);
     }
 
     private static boolean bit(long bits, int position) {

@@ -23,13 +23,24 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The format that Java, the QEMU plugin and the executor share. The C side gets it as the generated {@code protocol.h}.
+ * The binary format in which three parties talk to each other:
+ *
+ * <ul>
+ *   <li>Java sends a {@link Request}, such as "run this program", and collects the answers in a {@link Trace}.
+ *   <li>The <em>plugin</em> runs inside QEMU. It passes requests on to the guest, observes the kernel from outside, and
+ *       sends {@link Message}s to Java.
+ *   <li>The <em>executor</em> is the guest's init process. It makes the calls of a program, and reaches the plugin
+ *       through the {@link #HYPERCALL} instruction.
+ * </ul>
+ *
+ * <p>The format is defined only here. {@link #header} generates {@code protocol.h} for the two C programs, so each enum
+ * constant is sent as its ordinal. All numbers are little-endian.
  */
 public final class Protocol {
     /** The most calls in a program, with its setup. */
     public static final int MAX_CALLS = 4096;
 
-    /** Coverage numbers kernel instructions by their address, modulo this. */
+    /** Coverage identifies a kernel instruction by its address divided by 4, modulo this number. */
     public static final int TEXT_INSTRUCTIONS = 1 << 24;
 
     /** A call that runs for this many instructions has stalled. */
@@ -44,7 +55,7 @@ public final class Protocol {
     /** The tag of every granule of a free page in the initial state. */
     public static final int STALE_TAG = 9;
 
-    /** How many pages {@code observe} reports: the first, a middle and the last one of its range. */
+    /** How many pages the call {@code observe} reports: the first, a middle and the last one of its range. */
     public static final int SAMPLES = 3;
 
     /** The exit code of a process that cannot go on after an {@link ExecutorError}. */
@@ -53,7 +64,10 @@ public final class Protocol {
     /** A pseudo path. Reading it makes the plugin count the kernel's own page tables. */
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
-    /** A pseudo length of a block, which reports the outcome of the changed branch at its start. */
+    /**
+     * Coverage reports the outcome of a branch that the patch has changed as a {@code struct block} at that branch,
+     * with one of these two values as its count.
+     */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
     static final int BRANCH_TAKEN = 2 << 16;
@@ -77,13 +91,17 @@ public final class Protocol {
     /** The size of the swap device for a hibernation image. */
     static final int IMAGE_MEGABYTES = 512;
 
+    /** The number of stack frames in a {@code struct event}. */
     static final int EVENT_FRAMES = 6;
+    /** The physical address at which the guest's RAM starts. */
     static final int RAM_BASE = 1 << 30;
     static final int NO_CALL = -1;
     public static final int MAX_SETTINGS = 64;
     static final int SETTING_PATH_SIZE = 200;
     static final int SETTING_LINE_SIZE = 800;
+    /** The number of NUMA nodes. */
     static final int NODES = 2;
+    /** The character that ends the console output of one request. */
     static final int END_OF_CONSOLE = 0x1e;
 
     private static final int PATH_SIZE = 112;
@@ -137,37 +155,47 @@ public final class Protocol {
             } __attribute__((aligned(1024)));
             """;
 
+    /** What Java asks of the guest. The argument is the field {@code argument} of {@code struct request}. */
     enum Request {
-        /** Pauses before the call whose number is the argument. A paused program continues with these calls. */
+        /** Runs a program, or continues a paused one. Pauses before the call whose number is the argument. */
         RUN,
+        /** Lets the kernel finish deferred work. See {@link Vm#settle}. */
         SETTLE,
+        /** Reads a file. */
         READ,
         /** Fills recently freed pages with data, and with tags if the argument is 1. */
         SCRIBBLE,
         /**
-         * Appends as many bytes as the argument says to a file, or makes a directory. The bytes take the place of
-         * calls.
+         * Appends to a file, or makes a directory. The bytes are sent in place of calls, and the argument is their
+         * number.
          */
         WRITE,
         /** See {@link Vm#execute}. */
         EXECUTE,
+        /** See {@link Vm#proceed}. */
         PROCEED,
         /** Saves the {@link Snapshot} that the argument names. There is no answer. */
         SAVE,
         /** Restores a {@link Snapshot}, without an answer. No other request may follow a panic or a stall. */
         RESTORE,
         /**
-         * {@link Hooks} for the next request. Their number follows, and the instruction and kind of each. No answer.
+         * Installs {@link Hooks} for the next request. The request is followed by the number of hooks, and by the
+         * instruction and kind of each. There is no answer.
          */
         HOOKS
     }
 
+    /** The two snapshots that the plugin keeps: the state after boot, and the one of {@link Vm#save}. */
     enum Snapshot {
         INITIAL,
         POINT
     }
 
-    /** On the way to Java a message is its type, the index of its call, its size and its payload. */
+    /**
+     * The types of messages from the executor to the plugin, and from the plugin to Java. On the way to Java, a message
+     * consists of its type, the index of its call, the size of its payload, and the payload. {@link Trace#add} decodes
+     * the payloads.
+     */
     enum Message {
         READY,
         FETCH_SETTING,
@@ -207,8 +235,8 @@ public final class Protocol {
     }
 
     /**
-     * The types of {@code struct event}. The event of a TLBI or a DSB has the instruction in {@code was}, and its
-     * operand in {@code now}.
+     * The types of {@code struct event}, which {@link MmuTrace} decodes. The event of a TLBI or a DSB has the
+     * instruction in {@code was}, and its operand in {@code now}.
      */
     enum Event {
         STORE,
@@ -353,10 +381,8 @@ public final class Protocol {
 
     static byte[] hooks(Hooks hooks) {
         byte[] request = request(Request.HOOKS, hooks.call());
-        ByteBuffer bytes = buffer(
-                new byte
-                        [request.length
-                                + Integer.BYTES * (1 + 2 * hooks.points().size())]);
+        int hookBytes = Integer.BYTES * (1 + 2 * hooks.points().size());
+        ByteBuffer bytes = buffer(new byte[request.length + hookBytes]);
         bytes.put(request).putInt(hooks.points().size());
         hooks.points().forEach((instruction, kind) -> bytes.putInt(instruction).putInt(kind.ordinal()));
         return bytes.array();
@@ -399,6 +425,7 @@ public final class Protocol {
         return bytes.array();
     }
 
+    /** Encodes a {@code struct request}, in a buffer with room for the calls that the caller appends. */
     private static ByteBuffer request(
             Request type, int calls, boolean races, boolean profile, int argument, String path) {
         return buffer(new byte[Integer.BYTES * REQUEST_INTS + PATH_SIZE + calls * CALL_BYTES])

@@ -10,12 +10,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A kernel in QEMU. It goes back by the plugin's snapshots. Without them it boots again and repeats the requests. */
+/**
+ * A {@link Vm} that runs a real kernel in QEMU.
+ *
+ * <p>It has two ways of returning to an earlier state. Normally the QEMU plugin saves and restores snapshots. If this
+ * QEMU cannot do that, the VM boots again and repeats the requests that led to the state, which works because the guest
+ * is deterministic. {@link #slowBecause} then gives the reason.
+ */
 final class QemuVm implements Vm {
-    /** The warm-up program. A bug that it meets has no counterexample, so it runs as little of the kernel as it can. */
+    /**
+     * The empty program, which warms the kernel up. A bug that shows during the warm-up has no counterexample, so it
+     * runs as little of the kernel as it can.
+     */
     private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
 
-    /** A paused program, after this many calls. */
+    /** A program that has paused after {@code calls} calls, and its trace so far. */
     private record Pause(Program program, int calls, Trace trace) {
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
@@ -25,13 +34,21 @@ final class QemuVm implements Vm {
         }
     }
 
-    /** A state, by the requests that lead to it from the initial one. */
+    /**
+     * A state of the guest, as a linked list of the requests that lead to it from the initial state.
+     *
+     * @param before the state before the last request; null for the initial state
+     * @param pause the paused program, or null if there is none
+     */
     private record State(
             @Nullable State before,
             byte[] request,
             @Nullable Pause pause) {}
 
-    /** Results of a short run, which depend on memory, the clock, timers and interrupts. */
+    /**
+     * The results of a short run. They depend on memory, the clock, timers and interrupts, so two runs from one
+     * snapshot give equal samples only if the snapshot restores all of those.
+     */
     private record Sample(String completion, long runInstructions, long settleInstructions, Trace.End end) {}
 
     private static final State INITIAL = new State(null, new byte[0], null);
@@ -69,10 +86,12 @@ final class QemuVm implements Vm {
      */
     static Guest initialState(VmConfig config) {
         Guest guest = Guest.boot(config);
+        // Without snapshots, the executor itself has to put stale tags on free pages.
+        int withTags = guest.lacking() == null ? 0 : 1;
         for (byte[] request : List.of(
                 Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
                 Protocol.request(Request.SETTLE, 0),
-                Protocol.request(Request.SCRIBBLE, guest.lacking() == null ? 0 : 1))) {
+                Protocol.request(Request.SCRIBBLE, withTags))) {
             if (guest.alive()) {
                 guest.exchange(request, guest.bootTrace());
             }
@@ -80,7 +99,7 @@ final class QemuVm implements Vm {
         return guest;
     }
 
-    /** Saves the initial state, and returns what is wrong with it, or null. */
+    /** Saves the initial state and runs twice from it. Returns what went wrong, or null if snapshots work. */
     private static @Nullable String testSnapshots(VmConfig config, Guest guest) {
         try {
             guest.send(Protocol.request(Request.SAVE, Snapshot.INITIAL.ordinal()));
@@ -136,8 +155,8 @@ final class QemuVm implements Vm {
         guest.close();
         guest = initialState(config);
         List<byte[]> requests = new ArrayList<>();
-        for (State at = saved; at != null && at != INITIAL; at = at.before()) {
-            requests.add(0, at.request());
+        for (State step = saved; step != null && step != INITIAL; step = step.before()) {
+            requests.add(0, step.request());
         }
         requests.forEach(request -> guest.exchange(request, new Trace()));
     }
@@ -162,7 +181,8 @@ final class QemuVm implements Vm {
     @Override
     public Trace runTo(Program program, int calls, boolean profile) {
         Pause earlier = state.pause();
-        if (earlier != null && calls <= earlier.calls() || !endsStep(program, calls)) {
+        boolean alreadyPassed = earlier != null && calls <= earlier.calls();
+        if (alreadyPassed || !endsStep(program, calls)) {
             throw new IllegalArgumentException("found call " + calls + ", expected the end of a later step");
         }
         Trace trace = exchange(Protocol.run(program, profile, calls + 1), traceSoFar(program));
@@ -172,7 +192,10 @@ final class QemuVm implements Vm {
         return trace;
     }
 
-    /** Returns whether a program can pause after this many calls, which it cannot within a race. */
+    /**
+     * Whether a step ends after this many calls, so that the program can pause there. A step is one call together with
+     * the calls that race with it, whose number is its argument {@link Arg#RACE}.
+     */
     private static boolean endsStep(Program program, int calls) {
         int end = 0;
         while (end < Math.min(calls, program.calls().size())) {
@@ -220,7 +243,7 @@ final class QemuVm implements Vm {
 
     @Override
     public Trace proceed() {
-        // Nothing is saved in mid-run, so there is no need to remember each slice.
+        // A user's program is never saved while it runs, so this request need not be recorded in the state.
         return guest.exchange(Protocol.request(Request.PROCEED, 0), new Trace());
     }
 

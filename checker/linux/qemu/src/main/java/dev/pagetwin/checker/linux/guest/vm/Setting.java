@@ -11,11 +11,13 @@ public record Setting(String path, String value) {
     private static final String PUNCTUATION = "_./=+,:@~^!-";
 
     private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9 " + PUNCTUATION + "]*");
+    /** A path below /sys, /proc/sys or /cgroup/programs, without spaces and without the components "." and "..". */
     private static final Pattern PATH = Pattern.compile("((/proc)?/sys|/cgroup/programs)(/(?!\\.\\.?(/|$))[^/ ]+)+");
 
     /**
-     * The files that the executor writes for a program's setup or calls. The specification and the counterexamples
-     * rely on their values. Several have more than one path, so they are known by its end.
+     * The files that the executor writes for a program's setup or calls, and that the user therefore may not set. The
+     * specification and the counterexamples rely on their values. Several have more than one path, so only the end of a
+     * path is matched.
      */
     private static final Pattern RESERVED = Pattern.compile(".*/("
             + String.join(

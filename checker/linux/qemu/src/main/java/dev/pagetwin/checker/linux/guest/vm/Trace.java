@@ -19,7 +19,18 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A guest's reply to one request. */
+/**
+ * Everything that a guest has reported in reply to one request, such as running a program: the result of each call, the
+ * page tables, the kernel code that ran, and the console output.
+ *
+ * <p>{@link Guest} fills a trace by passing each message of the QEMU plugin to {@link #add}. Most data is kept by the
+ * number of its call. Calls count from 1, and call 0 is the program's setup. A <em>step</em> is one call together with
+ * those that race with it. A <em>profiled</em> run also records the moments at which each call could be preempted.
+ * <em>Changed</em> code is the code that the patch under test changes.
+ *
+ * <p>A program can pause between steps (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
+ * results so far. Methods that say "since the last pause" cover only the new part.
+ */
 public final class Trace {
     /** See {@link #interrupt}. */
     public static final int NO_INTERRUPT = -1;
@@ -36,7 +47,8 @@ public final class Trace {
     }
 
     /**
-     * A moment at which a lock was dropped or changed code ran.
+     * A preemption point: a moment during a call at which a lock was dropped or changed code ran. Races are started at
+     * such moments.
      *
      * @param delay in instructions from the start of the call
      * @param instruction the changed instruction, or 0
@@ -51,9 +63,11 @@ public final class Trace {
     /**
      * A call that has returned.
      *
+     * @param seen the call's result, and what it has read from memory
+     * @param detours the ways in which the executor deviated from one plain system call
+     * @param hiddenError the first negative errno of the kernel that a detour has kept out of {@code seen}, or 0
      * @param start guest time in nanoseconds
      * @param injected whether {@code fail-nth} made something fail
-     * @param hiddenError the first negative errno of the kernel that the detours keep out of {@code seen}, or 0
      */
     public record Completion(
             Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
@@ -89,8 +103,14 @@ public final class Trace {
     /** One outcome of a conditional branch among the changed instructions. */
     public record Branch(int instruction, boolean taken) {}
 
-    /** Blocks of kernel code that had not run since the request began. */
-    private record Reached(int call, long[] blocks) {}
+    /**
+     * The blocks of kernel code that ran during a call for the first time in this request.
+     *
+     * <p>Each element is a {@code struct block}: the first instruction in the lower half, and the number of
+     * instructions in the upper. A block of length 0 reports the outcome of a changed branch instead: see
+     * {@link Protocol#BRANCH_TAKEN}.
+     */
+    private record CoverageBatch(int call, long[] blocks) {}
 
     private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
     private final Map<Integer, Completion> completions = new HashMap<>();
@@ -101,7 +121,7 @@ public final class Trace {
     private final Map<Integer, long[]> pageStates = new HashMap<>();
     private final Map<Integer, Cost> costs = new HashMap<>();
     private final Map<Integer, StringBuilder> texts = new TreeMap<>();
-    private final List<Reached> reached = new ArrayList<>();
+    private final List<CoverageBatch> coverageBatches = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
     private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
@@ -109,12 +129,13 @@ public final class Trace {
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
     private @Nullable Trace earlier;
+    /** The cached result of {@link #coverage()}. */
     private @Nullable BitSet coverage;
     private long[] stack = {};
     private long waitStatus;
     private long instructions;
-    private long earlierInstructions;
-    private int earlierReached;
+    private long instructionsBeforePause;
+    private int batchesBeforePause;
     private int firstCall;
     private int busyStates;
     private boolean fastPaths;
@@ -133,12 +154,12 @@ public final class Trace {
         pageStates.putAll(earlier.pageStates);
         costs.putAll(earlier.costs);
         texts.putAll(earlier.texts);
-        reached.addAll(earlier.reached);
+        coverageBatches.addAll(earlier.coverageBatches);
         refusedSettings.putAll(earlier.refusedSettings);
         errors.addAll(earlier.errors);
         instructions = earlier.instructions;
-        earlierInstructions = instructions;
-        earlierReached = reached.size();
+        instructionsBeforePause = instructions;
+        batchesBeforePause = coverageBatches.size();
         firstCall = completions.size();
         console = earlier.console;
     }
@@ -184,8 +205,9 @@ public final class Trace {
     }
 
     /**
-     * When a CPU first took an interrupt during a profiled call, on the clock of {@link Point#delay}, or {@link
-     * #NO_INTERRUPT}. Like the points, it is recorded only until a call reports an access or a racing call begins.
+     * Returns when a CPU first took an interrupt during a profiled call, in instructions from the start of the call, or
+     * {@link #NO_INTERRUPT}. Like preemption points, interrupts are recorded only until the call reports an access or a
+     * racing call begins.
      */
     public int interrupt(int call) {
         return interrupts.getOrDefault(call, NO_INTERRUPT);
@@ -229,23 +251,23 @@ public final class Trace {
         BitSet executed = coverage;
         if (executed == null) {
             executed = new BitSet();
-            add(reached, executed);
+            add(coverageBatches, executed);
             coverage = executed;
         }
         return executed;
     }
 
-    /** Adds the kernel instructions that ran since the last pause, and returns whether one was new there. */
+    /** Adds the kernel instructions that ran since the last pause to a set. Returns whether the set has grown. */
     public boolean addCoverageTo(BitSet executed) {
         return add(sincePause(), executed);
     }
 
-    private static boolean add(List<Reached> batches, BitSet executed) {
+    private static boolean add(List<CoverageBatch> batches, BitSet executed) {
         boolean added = false;
-        for (Reached batch : batches) {
+        for (CoverageBatch batch : batches) {
             for (long block : batch.blocks()) {
-                if (executed.nextClearBit(start(block)) < end(block)) {
-                    executed.set(start(block), end(block));
+                if (executed.nextClearBit(blockStart(block)) < blockEnd(block)) {
+                    executed.set(blockStart(block), blockEnd(block));
                     added = true;
                 }
             }
@@ -253,8 +275,8 @@ public final class Trace {
         return added;
     }
 
-    private List<Reached> sincePause() {
-        return reached.subList(earlierReached, reached.size());
+    private List<CoverageBatch> sincePause() {
+        return coverageBatches.subList(batchesBeforePause, coverageBatches.size());
     }
 
     /** The outcomes of changed branches since the last pause. */
@@ -265,10 +287,11 @@ public final class Trace {
     /** Returns the outcomes of changed branches that first occurred in the calls {@code first} to {@code last}. */
     public List<Branch> branches(int first, int last) {
         List<Branch> branches = new ArrayList<>();
-        for (Reached batch : sincePause(first, last)) {
+        for (CoverageBatch batch : sincePause(first, last)) {
             for (long block : batch.blocks()) {
-                if (length(block) == 0) {
-                    branches.add(new Branch(start(block), block >>> Integer.SIZE == Protocol.BRANCH_TAKEN));
+                if (blockLength(block) == 0) {
+                    boolean taken = (block >>> Integer.SIZE) == Protocol.BRANCH_TAKEN;
+                    branches.add(new Branch(blockStart(block), taken));
                 }
             }
         }
@@ -280,15 +303,18 @@ public final class Trace {
         return Code.of(coverage());
     }
 
-    /** The instructions that some calls ran. Those that had run before them, since the last pause, may be left out. */
+    /**
+     * The instructions that the calls {@code first} to {@code last} ran. An instruction that an earlier call has run
+     * since the last pause may be left out.
+     */
     public Code code(int first, int last) {
         return Code.of(sincePause(first, last).stream()
                 .flatMapToLong(batch -> LongStream.of(batch.blocks()))
-                .map(block -> (long) start(block) << Integer.SIZE | end(block))
+                .map(block -> ((long) blockStart(block) << Integer.SIZE) | blockEnd(block))
                 .toArray());
     }
 
-    private List<Reached> sincePause(int first, int last) {
+    private List<CoverageBatch> sincePause(int first, int last) {
         return sincePause().stream()
                 .filter(batch -> first <= batch.call() && batch.call() <= last)
                 .toList();
@@ -315,7 +341,7 @@ public final class Trace {
     }
 
     public long instructionsSincePause() {
-        return instructions - earlierInstructions;
+        return instructions - instructionsBeforePause;
     }
 
     /** The executor's own requests that have failed, in order and without repetitions. */
@@ -351,6 +377,7 @@ public final class Trace {
         this.console += console;
     }
 
+    /** Decodes one message of the plugin, and stores its contents. */
     void add(Protocol.Message type, int call, ByteBuffer payload) {
         switch (type) {
             case ACCESS -> addAccess(call, payload);
@@ -370,7 +397,7 @@ public final class Trace {
             case TEXT ->
                 texts.computeIfAbsent(call, unused -> new StringBuilder())
                         .append(new String(payload.array(), StandardCharsets.ISO_8859_1));
-            case COVERAGE -> reached.add(new Reached(call, longs(payload)));
+            case COVERAGE -> coverageBatches.add(new CoverageBatch(call, longs(payload)));
             case EVENTS -> mmu.add(call, payload);
             case STATE -> {
                 if (payload.hasRemaining()) {
@@ -435,20 +462,18 @@ public final class Trace {
         return LongStream.concat(LongStream.of(first), LongStream.of(second)).toArray();
     }
 
-    /**
-     * Returns the first instruction of a {@code struct block}, which has that in its lower half and a count in its
-     * upper.
-     */
-    private static int start(long block) {
-        return (int) block & Protocol.TEXT_INSTRUCTIONS - 1;
+    /** The first instruction of a {@code struct block}. */
+    private static int blockStart(long block) {
+        return (int) block & (Protocol.TEXT_INSTRUCTIONS - 1);
     }
 
-    private static int end(long block) {
-        return start(block) + length(block);
+    private static int blockEnd(long block) {
+        return blockStart(block) + blockLength(block);
     }
 
-    private static int length(long block) {
-        return (char) (block >>> Integer.SIZE);
+    /** The low 16 bits of the block's count. The higher bits mark the outcome of a branch. */
+    private static int blockLength(long block) {
+        return (int) (block >>> Integer.SIZE) & 0xffff;
     }
 
     private static long[] longs(ByteBuffer payload) {

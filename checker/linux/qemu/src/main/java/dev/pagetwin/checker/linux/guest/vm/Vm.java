@@ -7,8 +7,11 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A booted kernel that can go back in time. What it answers is a function of the requests since its initial state.
- * Not thread-safe. Every method may throw {@link GuestException}.
+ * A booted kernel that runs test programs, and can return to an earlier state. It is deterministic: its answers depend
+ * only on the requests since its initial state.
+ *
+ * <p>A {@link Program} is a list of calls, such as mmap or a store, after a <em>setup</em> call that configures the
+ * guest. Each request returns a {@link Trace}. Not thread-safe. Every method may throw {@link GuestException}.
  */
 public interface Vm extends AutoCloseable {
     /** A kernel that can be booted. */
@@ -34,15 +37,16 @@ public interface Vm extends AutoCloseable {
         }
 
         /**
-         * The instructions that a patch has changed; in its base, those that it changes or deletes. Empty if unknown.
+         * The instructions that a patch has changed. For the unpatched kernel, those that the patch will change or
+         * delete. Empty if unknown.
          */
         default BitSet changedCode() {
             return new BitSet();
         }
 
         /**
-         * The same kernel in slower VMs, whose profiles have a {@link Footprint}. Null if its layout does not allow
-         * that.
+         * The same kernel in slower VMs, whose profiled runs record a {@link Footprint}. Null if the kernel's
+         * {@link Layout} does not allow that.
          */
         default @Nullable Image recording() {
             return null;
@@ -51,7 +55,8 @@ public interface Vm extends AutoCloseable {
         /**
          * The same kernel in VMs whose traces have a {@link GuestState} after each step.
          *
-         * @param stockLayout asked only if the kernel came without a layout. An image may remember the answer.
+         * @param stockLayout supplies the layout of a distribution's kernel, and is used only if this image has none.
+         *     An image may remember the answer
          */
         default Image readingState(Supplier<Layout> stockLayout) {
             return this;
@@ -92,10 +97,11 @@ public interface Vm extends AutoCloseable {
     }
 
     /**
-     * Runs a program's setup and its first calls, and pauses it: the trace then ends in {@link Trace.End#PAUSED}. A
-     * paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin with
-     * what it has done so far. They take any program that has the same calls up to there, and that has a race if and
-     * only if the paused one has.
+     * Runs a program's setup and its first calls, and pauses it. The trace then ends in {@link Trace.End#PAUSED}.
+     *
+     * <p>A paused program can be saved and restored. This method and {@link #run} continue it, and their traces begin
+     * with what it has done so far. They accept any program that has the same calls up to the pause, provided that
+     * either both programs have a race or neither has.
      *
      * @param calls how many calls of the program have been made when it pauses; it cannot pause within a race
      */
@@ -124,7 +130,7 @@ public interface Vm extends AutoCloseable {
         return false;
     }
 
-    /** Why going back costs a boot, or null if it does not. */
+    /** Why returning to an earlier state needs a new boot, or null if snapshots work. */
     @Nullable
     String slowBecause();
 

@@ -13,12 +13,13 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Everything that determines a guest. It has no network, no disk and no access to the host's files.
+ * Everything that determines a guest: the kernel, its memory and CPUs, its boot parameters, and what the QEMU plugin
+ * observes. {@link #boot} starts it. A guest has no network, no disk and no access to the host's files.
  *
  * @param megabytes the memory of each of the two NUMA nodes
  * @param parameters further words for the kernel's command line
- * @param changedCode instructions of special interest, numbered as by {@link Trace#instruction}
- * @param settings written in this order; a kernel that refuses one still boots
+ * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instruction}
+ * @param settings the files that the guest writes at boot, in this order; a kernel that refuses one still boots
  * @param layout where the plugin finds the kernel's data structures
  * @param footprints whether the plugin records footprints; the kernel boots the same either way
  */
@@ -34,10 +35,16 @@ public record VmConfig(
         Layout layout,
         boolean footprints)
         implements Vm.Image {
-    /** Turns the monitors off. As a kernel parameter, which the kernel ignores, it is part of each replay command. */
+    /**
+     * A word in {@link #parameters} that turns off the plugin's monitoring of page tables, TLBs and state. The kernel
+     * ignores it. Being a kernel parameter, it becomes part of each replay command.
+     */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
-    /** Leaves QEMU's translator as it is. The kernel does not get this parameter. */
+    /**
+     * A word in {@link #parameters} that turns off the plugin's fast paths, which speed up QEMU's translator. The
+     * kernel does not get this word.
+     */
     static final String NO_FAST_PATHS = "pagetwin.nofastpaths";
 
     static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
@@ -91,8 +98,8 @@ public record VmConfig(
     }
 
     /**
-     * This guest with QEMU's gdb stub on a socket, in a directory of its own. The fast paths would jump past
-     * breakpoints.
+     * This guest with QEMU's gdb stub on a socket, which must be in a directory of its own. The plugin's fast paths are
+     * turned off, since they would jump past breakpoints.
      */
     public VmConfig withGdb(Path socket) {
         String device = "socket,id=gdb,server=on,wait=off,path=" + QemuCommand.escape(socket);

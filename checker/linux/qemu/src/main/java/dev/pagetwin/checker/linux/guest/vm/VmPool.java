@@ -16,16 +16,23 @@ import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Keeps the VMs of one kernel for their next user. A VM that is reset is as good as a new one, and spares a boot. */
+/**
+ * Saves boots by reusing the VMs of one kernel. A released VM is reset, which makes it as good as a new one, and is
+ * handed to the next caller that asks for the same setup. VMs can also be booted in the background before they are
+ * needed.
+ */
 public final class VmPool implements Vm.Image, AutoCloseable {
-    private static final Call PLAIN = Call.of(CallType.SETUP);
+    /** The setup with default values, for which VMs are booted in the background. */
+    private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final Vm.Image image;
+    /** The VMs that nobody uses, by the setup that they were booted for. */
     private final Map<Call, Deque<Vm>> idle = new HashMap<>();
 
-    private final Deque<FutureTask<Vm>> ahead = new ConcurrentLinkedDeque<>();
+    private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
+    /** The pools for the two variants of this image, each created on first use. */
     private @Nullable VmPool recording;
     private @Nullable VmPool readingState;
     private volatile boolean closed;
@@ -36,30 +43,33 @@ public final class VmPool implements Vm.Image, AutoCloseable {
 
     @Override
     public Vm boot(Call setup) {
-        Vm vm = take(setup);
-        if (vm == null && setup.equals(PLAIN)) {
-            FutureTask<Vm> booting = ahead.poll();
+        Vm vm = takeIdle(setup);
+        if (vm == null && setup.equals(DEFAULT_SETUP)) {
+            FutureTask<Vm> booting = backgroundBoots.poll();
             if (booting != null) {
-                vm = booted(booting);
+                vm = finishBoot(booting);
             }
         }
         return vm == null ? image.boot(setup) : vm;
     }
 
-    /** Lets another thread boot a VM of the plain setup. Whoever needs it before that has begun boots it itself. */
+    /**
+     * Lets another thread boot a VM with the default setup. If {@link #boot} needs the VM before that thread has begun,
+     * it does the boot itself.
+     */
     public void bootAhead(Executor helpers) {
         FutureTask<Vm> booting = new FutureTask<>(() -> {
             if (closed) {
                 throw new CancellationException();
             }
-            return image.boot(PLAIN);
+            return image.boot(DEFAULT_SETUP);
         });
-        ahead.add(booting);
+        backgroundBoots.add(booting);
         helpers.execute(booting);
     }
 
     /** Finishes a boot that was queued ahead, or returns null if it fails. The caller's own boot then shows why. */
-    private static @Nullable Vm booted(FutureTask<Vm> booting) {
+    private static @Nullable Vm finishBoot(FutureTask<Vm> booting) {
         try {
             booting.run();
             return booting.get();
@@ -71,7 +81,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         }
     }
 
-    private synchronized @Nullable Vm take(Call setup) {
+    private synchronized @Nullable Vm takeIdle(Call setup) {
         Deque<Vm> vms = idle.computeIfAbsent(setup, unused -> new ArrayDeque<>());
         Vm vm = vms.poll();
         // An idle QEMU is a likely victim of the host's OOM killer.
@@ -155,13 +165,13 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        for (FutureTask<Vm> booting : ahead) {
-            Vm vm = booted(booting);
+        for (FutureTask<Vm> booting : backgroundBoots) {
+            Vm vm = finishBoot(booting);
             if (vm != null) {
                 vm.close();
             }
         }
-        ahead.clear();
+        backgroundBoots.clear();
         idle.values().forEach(vms -> vms.forEach(Vm::close));
         idle.clear();
         VmPool recordingPool = recording;
