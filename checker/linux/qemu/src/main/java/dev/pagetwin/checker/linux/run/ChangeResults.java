@@ -17,13 +17,16 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Gives each new behaviour change of a search its result and its counterexample. */
+/**
+ * Gives each behaviour change that a search has found a test result and a counterexample file. A behaviour change is a
+ * difference between the patched kernel and its base (the kernel without the patch) that the specification allows.
+ */
 public record ChangeResults(KernelRun run, Policy policy) {
     /**
      * How a behaviour change is reported.
      *
-     * @param strict whether it is a failure
-     * @param culprit asks for the patch that causes it, which is known only after the verdict
+     * @param strict whether a change fails the run, as with {@code --no-functional-change}
+     * @param culprit registers a change for bisection; the supplier names the patch once the bisection has run
      */
     public record Policy(boolean strict, Function<Change, Supplier<String>> culprit) {
         public static final Policy LENIENT = new Policy(false, change -> () -> "");
@@ -52,7 +55,10 @@ public record ChangeResults(KernelRun run, Policy policy) {
         long compared = transitions.stream()
                 .filter(transition -> transition.result() == Transition.Result.COMPARED)
                 .count();
-        if (compared > 0 && corpus.privateDifferences() == 0 || !tests.isEmpty()) {
+        // "No behaviour change" may be claimed only if something was compared, and no difference had to be withheld
+        // because it may show a security bug.
+        boolean isComparisonComplete = compared > 0 && corpus.privateDifferences() == 0;
+        if (isComparisonComplete || !tests.isEmpty()) {
             run.summary().compared(tests, policy.strict);
         } else if (policy.strict) {
             run.summary().add(new IncompleteComparison(/* hasBase= */ true, compared));

@@ -24,22 +24,27 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A user's program that is ready to run.
+ * A user's C program or a kernel selftest that is compiled and ready to run. {@link #run} boots guests that have the
+ * program in their initramfs, lets {@link ProgramJudge} run it on the tested kernel and on the base (the kernel without
+ * the patch), and turns the problems that it finds into test results.
  *
  * @param archive what the program adds to the initramfs
  * @param inBase whether the program is a selftest that the base has too. Many of those have cases that this guest
  *     cannot pass.
  */
 public record CompiledProgram(String name, byte[] archive, boolean inBase) {
-    /** The instructions that one run may take. */
-    private static final long BUDGET = 20_000_000_000L;
+    private static final int BYTES_PER_MEGABYTE = 1 << 20;
 
-    /** The extra memory of each node. Selftests use far more memory than a search. */
-    private static final int MORE_MEGABYTES = 192;
+    /** The instructions that one run may take. */
+    private static final long MAX_INSTRUCTIONS = 20_000_000_000L;
+
+    /** The extra memory of each NUMA node. Selftests use far more memory than a search. */
+    private static final int EXTRA_MEGABYTES = 192;
 
     /** The archive's size is added to the guest's memory in multiples of this. */
     private static final int MEGABYTES_STEP = 8;
 
+    /** The kernel parameters that reserve hugetlb pages, unless the user has given others. */
     private static final String HUGETLB_POOL = "hugepagesz=2M hugepages=16 ";
 
     /** Runs the program in guests of its own. Returns the instructions that it ran on the base. */
@@ -52,8 +57,8 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
             RunningProgram running = new RunningProgram(name, run.context(), /* showsOutput= */ true, System::nanoTime);
             RunningProgram onBase = new RunningProgram(
                     name + " on the base", run.context(), /* showsOutput= */ false, System::nanoTime);
-            try (Runner tested = new Runner(guest(vm, initramfs));
-                    Runner base = new Runner(guest(baseVm == null ? vm : baseVm, initramfs))) {
+            try (Runner tested = new Runner(guestWithProgram(vm, initramfs));
+                    Runner base = new Runner(guestWithProgram(baseVm == null ? vm : baseVm, initramfs))) {
                 ProgramJudge.Kernel patched = monitored(tested, running);
                 ProgramJudge.Kernel unpatched = baseVm == null ? null : monitored(base, onBase);
                 addResults(ProgramJudge.of(patched, unpatched), run);
@@ -69,8 +74,11 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
     }
 
     /**
-     * A result for each problem that the base does not excuse, and one for the program's end unless a problem says it
-     * all.
+     * Returns a result for each problem of the program, except those that the base has too. A result for the way the
+     * program ended is added if there is no other, or if the program was cut short and the others do not fail for it.
+     *
+     * @param listed the signatures of the failures that a kernel without a base is known to have
+     * @param accepted the user's {@code --baseline}
      */
     List<TestResult> results(ProgramJudge judged, Set<String> listed, Baseline accepted) {
         List<TestResult> tests = new ArrayList<>();
@@ -82,7 +90,8 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         }
         ProgramEnd end = new ProgramEnd(name, judged.run());
         boolean allExcused = tests.stream().allMatch(test -> test.known() || accepted.accepts(test.signature()));
-        if (tests.isEmpty() || end.reachedLimit() || allExcused && !judged.run().hasEnded()) {
+        boolean cutShortByExcusedFailure = allExcused && !judged.run().hasEnded();
+        if (tests.isEmpty() || end.reachedLimit() || cutShortByExcusedFailure) {
             tests.add(VerdictTable.judge(end));
         }
         return tests;
@@ -115,13 +124,15 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         return report.isAbridged() && run.failures().write(file, report.completeOutput(), withheld) ? file : null;
     }
 
-    private VmConfig guest(VmConfig vm, Path initramfs) {
-        int archiveMegabytes = (archive.length >> 20) / MEGABYTES_STEP * MEGABYTES_STEP;
+    /** Adds the program's initramfs, more memory and a hugetlb pool to the config of a guest. */
+    private VmConfig guestWithProgram(VmConfig vm, Path initramfs) {
+        int archiveMegabytes = archive.length / BYTES_PER_MEGABYTE / MEGABYTES_STEP * MEGABYTES_STEP;
         String pool = vm.parameters().contains("hugepages=") ? "" : HUGETLB_POOL;
-        return vm.enlarged(initramfs, MORE_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
+        return vm.enlarged(initramfs, EXTRA_MEGABYTES + archiveMegabytes).withParameters(pool + vm.parameters());
     }
 
+    /** Returns a way to run the program on one kernel, within the instruction limit and with its progress shown. */
     private static ProgramJudge.Kernel monitored(Runner runner, RunningProgram shown) {
-        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, BUDGET, shown.at(start));
+        return (start, leaks) -> ProgramMonitor.run(runner, start, leaks, MAX_INSTRUCTIONS, shown.at(start));
     }
 }

@@ -18,14 +18,21 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs a program again after its verdict, for the kernel log and {@code --gdb}. */
+/**
+ * Runs test programs again after their verdict, for two debugging aids. It records the kernel log and shows it between
+ * the calls that caused it. With {@code --gdb}, it also stops the guest before a call, and prints the command that
+ * attaches gdb.
+ *
+ * <p>Several methods take a list of programs. These run in order in one boot; the last is the one of interest, and the
+ * others only prepare the kernel's state.
+ */
 public final class Debugger {
-    /** The files that get debug information by default, besides the changed files. */
-    private static final Pattern MM =
+    /** The source files of memory management. By default, those that the program runs get debug information. */
+    private static final Pattern MM_SOURCES =
             Pattern.compile("(mm/.*|arch/arm64/(mm/.*|kernel/mte)|kernel/fork|fs/(userfaultfd|hugetlbfs/.*))\\.[cS]");
 
-    /** Allocators, counters and debug checks. They get no debug information by default. */
-    private static final Pattern NOISE = Pattern.compile(
+    /** The exceptions from {@link #MM_SOURCES}: allocators, counters and debug checks. */
+    private static final Pattern UNINTERESTING_SOURCES = Pattern.compile(
             ".*mm/(slub|slab_common|page_alloc|percpu.*|vmalloc|zsmalloc|mempool"
                     + "|memcontrol|list_lru|mmzone|vmstat|page_counter|page_ext|page_table_check|page_poison|physaddr|fail.*|kasan/.*)\\.c");
 
@@ -42,15 +49,15 @@ public final class Debugger {
     }
 
     private Recorder recorder() {
-        Recorder known = recorder;
-        if (known == null) {
-            known = new Recorder(run.runner());
-            recorder = known;
+        Recorder existing = recorder;
+        if (existing == null) {
+            existing = new Recorder(run.runner());
+            recorder = existing;
         }
-        return known;
+        return existing;
     }
 
-    /** Puts the log between the calls in the result of a failure. */
+    /** Replaces the list of calls in a failure's details by one that has the kernel log between the calls. */
     TestResult annotate(TestResult test, Bug bug) {
         Finding finding = bug.finding();
         if (run.failures().of(bug).withheld(finding)) {
@@ -67,21 +74,24 @@ public final class Debugger {
         return test.withDetail(detail.substring(0, start) + listing + detail.substring(start + calls.length()));
     }
 
-    /** Says in the summary that a {@link #listing} must not be shown. */
+    /** Says in the summary that the kernel log is not shown, because it may reveal a security bug. */
     void noteWithheld() {
         run.summary().line(Topic.SKIPPED, "the kernel log of a possible security bug");
     }
 
-    /** Runs programs, for the log of the last. */
+    /** Runs programs, and returns the kernel log of the last. */
     Recording record(List<Program> programs) {
-        Recorder tested = recorder();
-        if (!tested.readsLog()) {
+        Recorder logRecorder = recorder();
+        if (!logRecorder.readsLog()) {
             run.summary().line(Topic.SKIPPED, "the kernel log: found no prb_reserve and prb_commit in kallsyms");
         }
-        return tested.record(programs);
+        return logRecorder.record(programs);
     }
 
-    /** The calls of the last program with its log, or nothing if it has none. */
+    /**
+     * Returns the calls of the last program with its kernel log, up to {@code failure} if that is given. The text is
+     * empty if the kernel has logged nothing.
+     */
     String listing(List<Program> programs, @Nullable Failure failure) {
         Recording recording = record(programs);
         if (recording.log().isEmpty()) {
@@ -100,12 +110,12 @@ public final class Debugger {
             return;
         }
         gdb.check(programs.get(programs.size() - 1).calls().size());
-        Recorder tested = recorder();
-        int failing = failure == null ? 1 : tested.record(programs).callOf(failure);
+        Recorder logRecorder = recorder();
+        int failing = failure == null ? 1 : logRecorder.record(programs).callOf(failure);
         int call = Objects.requireNonNullElse(gdb.before(), failing);
-        List<String> commands = gdbCommands(gdb, tested.functions(programs));
+        List<String> commands = gdbCommands(gdb, logRecorder.functions(programs));
         run.context().progress().at("booting for gdb", 0, 0);
-        new GdbSession(run.target().vm(), tested, commands, run.context().stop())
+        new GdbSession(run.target().vm(), logRecorder, commands, run.context().stop())
                 .run(programs, call, script -> announceStop(gdb, call, script));
     }
 
@@ -120,6 +130,11 @@ public final class Debugger {
         run.context().progress().at("waiting for " + command, 0, 0);
     }
 
+    /**
+     * Compiles debug information, and returns the gdb commands that load it.
+     *
+     * @param functions the kernel functions that the programs run, which choose the files unless the user has
+     */
     private List<String> gdbCommands(DebugRequest.Gdb gdb, Set<Integer> functions) {
         BuiltTree tree = built;
         if (tree == null) {
@@ -128,7 +143,7 @@ public final class Debugger {
         List<Path> files = gdb.files();
         if (files.isEmpty()) {
             Predicate<String> isMm =
-                    MM.asMatchPredicate().and(NOISE.asMatchPredicate().negate());
+                    MM_SOURCES.asMatchPredicate().and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
             files = tree.stacks().files(functions).values().stream()
                     .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
                     .filter(file -> file.endsWith(".c"))

@@ -10,22 +10,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The options of a complete search of a kernel.
+ * The options of {@code linux explore} on a kernel. That command makes every sequence of calls up to a length, from
+ * each start state. A start state is a folio in a given condition, such as swapped out and shared.
  *
  * @param depth the number of calls after a start state, at least 1
- * @param states each a few values, such as {@code backing=shared,folio=pmd}; empty for all start states
+ * @param states the values of {@code --state}, such as {@code backing=shared,folio=pmd}; empty for all start states
  */
 public record ExploreRequest(int depth, List<String> states) {
     /** @throws BadInput if a value does not exist, or no kernel could have a state. */
     public ExploreRequest {
-        startsIn(states, new StartStates(new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true)), "");
+        // Find mistakes before anything boots, by parsing the states for a kernel that lacks no feature.
+        Capabilities complete = new Capabilities("", /* pageSize= */ 4096, Map.of(), /* countsSlabs= */ true);
+        parseStates(states, new StartStates(complete), "");
     }
 
+    /** The user's start states, or by default a set that covers the valid ones. */
     List<StartState> starts(StartStates valid, Dice dice) {
-        return states.isEmpty() ? valid.covering(dice) : startsIn(states, valid, " on this kernel");
+        return states.isEmpty() ? valid.covering(dice) : parseStates(states, valid, " on this kernel");
     }
 
-    private static List<StartState> startsIn(List<String> states, StartStates valid, String where) {
+    /** Parses the values of {@code --state}. {@code where} is added to the message about an impossible state. */
+    private static List<StartState> parseStates(List<String> states, StartStates valid, String where) {
         List<StartState> starts = new ArrayList<>();
         for (String text : states) {
             StartState start;

@@ -6,9 +6,16 @@ import java.util.HashSet;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Decides whether a search that has found no new failure goes on past the default budget. */
+/**
+ * Decides whether a search that has used up its default budget without a new failure is extended. It is, if there are
+ * signs that more work could find one: the kernels differ, changed lines have not run, only races have reached some
+ * changed code, or the search still finds new paths through the patch.
+ */
 final class Extension {
+    /** The places in the changed code that racing calls have run. */
     private final Set<Integer> sitesOfRaces = new HashSet<>();
+
+    /** The places in the changed code that single calls have run, without fault injection. */
     private final Set<Integer> sitesOfCalls = new HashSet<>();
 
     /** Notes which sites of the patch the races and the plain calls of a job have run. */

@@ -21,11 +21,19 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Adds to a failure the state of its pages: the first difference from the base, and the HTML report with the whole
- * table.
+ * Shows what happened to the memory pages in a failing test program. It runs the program again, reads the PTEs, folios
+ * and swap slots after each call into a {@link StateTable}, and adds two things to the test result:
+ *
+ * <ul>
+ *   <li>the first difference from the base (the kernel without the patch), as text;
+ *   <li>if the user wants HTML, a report with the whole table.
+ * </ul>
  */
 public record FailurePages(KernelRun run) {
-    /** Explains the result of a bug, unless that is known or withheld. The verdict stays as it is. */
+    /**
+     * Adds the pages to the result of a bug. A known bug is left as it is, and so is one whose details are withheld
+     * because it may be a security bug. The verdict never changes.
+     */
     TestResult explain(TestResult test, Bug bug) {
         Finding finding = bug.finding();
         if (bug.known() || run.failures().of(bug).withheld(finding)) {
@@ -36,7 +44,10 @@ public record FailurePages(KernelRun run) {
         return run.base() == null ? withPage : withDifference(withPage, finding, table(finding));
     }
 
-    /** Explains a claim of a litmus test by a run that breaks it. No run of the test may be withheld. */
+    /**
+     * Adds the pages to the result of a litmus test's claim (an outcome that must or must not occur), from a run that
+     * breaks the claim. The caller ensures that no run of the test may show a security bug.
+     */
     TestResult explainClaim(TestResult claim, BreakingRun breaking) {
         if (run.base() == null && !run.context().html()) {
             return claim;
@@ -53,6 +64,7 @@ public record FailurePages(KernelRun run) {
         return explained.withHtml(() -> page);
     }
 
+    /** Appends the first difference between the two kernels' pages, if any, to the details of a result. */
     private static TestResult withDifference(TestResult test, Finding finding, StateTable table) {
         List<String> difference = table.firstDifferenceLines();
         if (difference.isEmpty()) {
@@ -65,7 +77,8 @@ public record FailurePages(KernelRun run) {
     }
 
     /**
-     * Gives a result its HTML report, if the user wants one. The counterexample may have more details than the finding.
+     * Gives a result its HTML report, if the user wants one. The report shows {@code cex}, which is {@code finding}
+     * perhaps with more details, such as source lines.
      */
     public TestResult withPage(TestResult test, Finding finding, KernelCex cex) {
         if (!run.context().html()) {
@@ -76,11 +89,12 @@ public record FailurePages(KernelRun run) {
         return test.withHtml(() -> KernelCexPage.html(cex, patch, table));
     }
 
-    /** The pages of a failure that is not withheld, which are read only once. */
+    /** Returns the pages after each call of a failure. They are read once, and then cached in the run. */
     public StateTable table(Finding finding) {
         return run.tables().computeIfAbsent(finding, unused -> read(finding, /* savedAfter= */ 0));
     }
 
+    /** Runs the program of a failure, and reads its pages on the tested kernel and, if there is one, on the base. */
     private StateTable read(Finding finding, int savedAfter) {
         run.context().progress().at("reading the pages after each call", 0, 0);
         VmConfig vm = run.target().vm();
@@ -94,27 +108,28 @@ public record FailurePages(KernelRun run) {
             return StateTable.read(
                     finding, savedAfter, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
         }
-        return vm.layout().equals(Layout.NONE) && vm.monitored()
-                ? readStockKernel(finding, savedAfter, vm, stop)
+        boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.monitored();
+        return needsLayout ? readStockKernel(finding, savedAfter, vm, stop)
                 : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), null, stop);
     }
 
     /**
-     * The plugin gets a layout only at boot, and that of a stock kernel comes from the running kernel. So this needs
-     * another guest.
+     * Reads the pages of a kernel that we have not built. To find pages, our QEMU plugin needs the layout of the
+     * kernel's structures, and takes it only at boot. So this reads the layout from the running kernel, and then boots
+     * a second guest with it.
      */
     private StateTable readStockKernel(Finding finding, int savedAfter, VmConfig vm, Stop stop) {
-        Runner plain = run.runner();
-        VmConfig readable;
+        Runner withoutLayout = run.runner();
+        VmConfig vmWithLayout;
         try {
-            readable = vm.withLayout(plain.image().remembered(Layout.class, () -> StockLayout.read(plain)));
+            vmWithLayout = vm.withLayout(withoutLayout.image().remembered(Layout.class, () -> StockLayout.read(withoutLayout)));
         } catch (Unsupported | GuestException | Runner.Crash e) {
-            plain.close();
+            withoutLayout.close();
             return StateTable.read(
-                    finding, savedAfter, new ShownKernel(plain, String.valueOf(e.getMessage())), null, stop);
+                    finding, savedAfter, new ShownKernel(withoutLayout, String.valueOf(e.getMessage())), null, stop);
         }
-        try (Runner runner = new Runner(readable)) {
-            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, readable), null, stop);
+        try (Runner runner = new Runner(vmWithLayout)) {
+            return StateTable.read(finding, savedAfter, ShownKernel.of(runner, vmWithLayout), null, stop);
         }
     }
 }

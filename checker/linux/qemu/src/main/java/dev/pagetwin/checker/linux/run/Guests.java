@@ -8,23 +8,30 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Makes runners whose guests stay booted until {@link #close}. */
+/**
+ * Owns the QEMU guests of a command. It keeps a pool of guests for each VM config, and hands out {@link Runner}s that
+ * borrow from it. Booting is slow, so the guests stay booted until {@link #close}.
+ */
 public final class Guests implements AutoCloseable {
     private final Map<VmConfig, VmPool> poolsByConfig = new HashMap<>();
-    private final Map<Runner, VmPool> pools = new HashMap<>();
+    private final Map<Runner, VmPool> poolsByRunner = new HashMap<>();
     private final ExecutorService background = Executors.newSingleThreadExecutor();
 
     /** A new runner, which takes an idle guest or boots one when it is first used. */
     public Runner runner(VmConfig vm) {
         VmPool pool = poolsByConfig.computeIfAbsent(vm, VmPool::new);
         Runner runner = new Runner(pool);
-        pools.put(runner, pool);
+        poolsByRunner.put(runner, pool);
         return runner;
     }
 
-    /** Boots guests for one of these runners on another thread. */
+    /**
+     * Boots {@code count} guests on another thread, for a runner that {@link #runner} has returned.
+     *
+     * @throws IllegalArgumentException if the runner is not from this object
+     */
     public void bootAhead(Runner runner, int count) {
-        VmPool pool = pools.get(runner);
+        VmPool pool = poolsByRunner.get(runner);
         if (pool == null) {
             throw new IllegalArgumentException("the runner belongs to other guests");
         }
@@ -35,8 +42,8 @@ public final class Guests implements AutoCloseable {
 
     /** Takes the guests back from all runners, so that the next run can use them. */
     public void release() {
-        pools.keySet().forEach(Runner::close);
-        pools.clear();
+        poolsByRunner.keySet().forEach(Runner::close);
+        poolsByRunner.clear();
     }
 
     @Override

@@ -10,7 +10,11 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Saves failures as they are found, so that a run that is killed loses none. */
+/**
+ * Saves failures while the search is still running, so that a run that is killed loses none. A failure is first written
+ * as {@code NAME-unshrunk.cex}. Once it is shrunk and judged to be no known bug, {@code NAME-interim.cex} replaces that
+ * file. {@link #end} deletes these files after the final counterexamples have been written.
+ */
 final class InterimFiles implements Bugs.Listener {
     private final KernelFailures failures;
     private final Set<Path> unshrunk = new TreeSet<>();
@@ -21,6 +25,7 @@ final class InterimFiles implements Bugs.Listener {
         this.failures = failures;
     }
 
+    /** Writes a failure before it is shrunk. Returns the action that deletes the unshrunk files again. */
     @Override
     public Runnable save(Finding finding) {
         write(failures.unjudged(), finding, "-unshrunk", unshrunk);
@@ -34,13 +39,18 @@ final class InterimFiles implements Bugs.Listener {
         }
     }
 
-    /** Deletes the files once the final ones are written. Returns those of failures that were never shrunk. */
-    Set<Path> end(boolean whole) {
+    /**
+     * Deletes the temporary files, and returns those that stay.
+     *
+     * @param completed whether the search ended normally; otherwise the files of failures that were never shrunk stay
+     */
+    Set<Path> end(boolean completed) {
         shrunk.removeIf(InterimFiles::delete);
-        unshrunk.removeIf(file -> whole && delete(file));
+        unshrunk.removeIf(file -> completed && delete(file));
         return unshrunk;
     }
 
+    /** Writes a failure, adds its file to {@code written}, and returns whether that is a new file. */
     private boolean write(KernelFailures rules, Finding finding, String suffix, Set<Path> written) {
         Path file = rules.path(finding, KernelFailures.name(finding) + suffix + Counterexamples.EXTENSION);
         // A full disk is reported once, not for every failure.

@@ -18,8 +18,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the user's tests on several kernels, or beside designs, and prints one table for each litmus test. No kernel is
- * another's base: each may be a release, so each is judged alone, and keeps its possible security bugs private.
+ * Runs the user's tests on several kernels, and prints for each litmus test one table of outcomes with a column for
+ * each kernel. Designs (Java or C implementations that run on the model) can have columns too. This is
+ * {@code linux run} with several {@code --kernel}, or with {@code --design}.
+ *
+ * <p>No kernel serves as the unpatched base of another. Any of them may be a release, so each is judged alone, and its
+ * possible security bugs are kept private.
  */
 public final class KernelComparison implements OpenKernel {
     /** The designs that get columns beside the kernels. */
@@ -35,7 +39,7 @@ public final class KernelComparison implements OpenKernel {
     private final @Nullable DesignColumns designs;
     private final Guests guests = new Guests();
 
-    /** {@code kernels} are in the order of the columns, by their headings. */
+    /** Compares {@code kernels}, which are keyed by their column headings, in the order of the columns. */
     public KernelComparison(Map<String, KernelTarget> kernels, @Nullable DesignColumns designs) {
         this.designs = designs;
         this.kernels = kernels;
@@ -44,36 +48,38 @@ public final class KernelComparison implements OpenKernel {
     @Override
     public RunResult run(UserTests tests, RunContext context) {
         Map<String, JointTable> tables = new LinkedHashMap<>();
-        Map<String, KernelSummary> ofKernels = new LinkedHashMap<>();
+        Map<String, KernelSummary> kernelSummaries = new LinkedHashMap<>();
         kernels.forEach((name, target) -> {
             if (!context.stop().requested()) {
-                ofKernels.put(name, runOn(name, target, tests, tables, context));
+                kernelSummaries.put(name, runOn(name, target, tests, tables, context));
             }
         });
         AddedColumns added = designs == null || context.stop().requested()
                 ? AddedColumns.NONE
                 : designs.addTo(tables, tests.litmus(), context);
-        RunResult ofDesigns = added.run();
-        List<ColumnResult> ofColumns = new ArrayList<>(added.columns());
-        ofKernels.forEach((name, kernel) ->
-                kernel.tests().forEach(test -> ofColumns.add(new ColumnResult(name, test))));
+        RunResult designResult = added.run();
+        List<ColumnResult> columnResults = new ArrayList<>(added.columns());
+        kernelSummaries.forEach((name, kernel) ->
+                kernel.tests().forEach(test -> columnResults.add(new ColumnResult(name, test))));
 
         KernelSummary summary = new KernelSummary();
         tables.forEach((test, table) -> {
             if (!table.isEmpty()) {
-                List<ColumnResult> ofTest = ofColumns.stream()
+                List<ColumnResult> resultsOfTest = columnResults.stream()
                         .filter(column -> column.isOfTest(test))
                         .toList();
-                summary.show(LitmusVerdicts.judge(new JointOutcomes(table, ofTest)));
+                summary.show(LitmusVerdicts.judge(new JointOutcomes(table, resultsOfTest)));
             }
         });
-        ofKernels.forEach(summary::addKernel);
-        ofDesigns.tests().forEach(summary::show);
-        if (!ofDesigns.summary().isEmpty()) {
-            summary.line(Topic.NOTE, String.join(" ", ofDesigns.summary()));
+
+        // The results and notes of the single columns follow the tables.
+        kernelSummaries.forEach(summary::addKernel);
+        designResult.tests().forEach(summary::show);
+        if (!designResult.summary().isEmpty()) {
+            summary.line(Topic.NOTE, String.join(" ", designResult.summary()));
         }
-        if (!ofDesigns.conclusion().isEmpty()) {
-            summary.caveat("on the model, " + ofDesigns.conclusion());
+        if (!designResult.conclusion().isEmpty()) {
+            summary.caveat("on the model, " + designResult.conclusion());
         }
         if (tables.values().stream().anyMatch(JointTable::hasGaps)) {
             summary.caveat("pagetwin's model has a gap");
@@ -84,16 +90,16 @@ public final class KernelComparison implements OpenKernel {
     /** Runs the tests on one kernel, and adds its column to their tables. */
     private KernelSummary runOn(
             String name, KernelTarget target, UserTests tests, Map<String, JointTable> tables, RunContext context) {
-        RunContext named = context.withProgress(OverallProgress.further(context, name));
-        KernelSummary own = new KernelSummary();
-        own.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
+        RunContext namedContext = context.withProgress(OverallProgress.further(context, name));
+        KernelSummary summary = new KernelSummary();
+        summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
                 .add(name, table));
         try {
-            KernelRun.run(target, guests.runner(target.vm()), null, named, own, run -> tests.run(run, null, 1));
+            KernelRun.run(target, guests.runner(target.vm()), null, namedContext, summary, run -> tests.run(run, null, 1));
         } finally {
             guests.release();
         }
-        return own;
+        return summary;
     }
 
     @Override

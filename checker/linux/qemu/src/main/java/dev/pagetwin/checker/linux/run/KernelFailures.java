@@ -18,7 +18,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Turns a kernel's failures into files and test results.
+ * Turns a kernel's failures into counterexample files and test results.
+ *
+ * <p>A failure that may reveal a security bug of a released kernel is <em>withheld</em>: the report shows only its
+ * title, and its file goes to a directory that only the user can read. Whether that applies depends on what is known
+ * about the base, the kernel without the patch under test. So {@link #of} and {@link #unjudged} return copies of this
+ * record with the right {@link Exposure} for a failure.
  *
  * @param exposure decides which failures are withheld
  */
@@ -27,7 +32,7 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         return exposure.withholds(finding);
     }
 
-    /** A name that differs between programs and reveals nothing about them. */
+    /** Returns a name for a failure's file: its title, and a hash that tells programs apart without revealing them. */
     public static String name(Finding finding) {
         return String.format(
                 Locale.ROOT,
@@ -36,10 +41,12 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
                 finding.programs().toString().hashCode());
     }
 
+    /** The place of a failure's file: the private directory if it is withheld, and otherwise {@code --out}. */
     Path path(Finding finding, String fileName) {
         return (withheld(finding) ? target.privateDirectory() : context.out()).resolve(fileName);
     }
 
+    /** Returns the counterexample of a failure, with the command that replays it from {@code file}. */
     public KernelCex cex(Finding finding, Path file) {
         return new KernelCex(
                 kernel.release(),
@@ -70,20 +77,25 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         });
     }
 
-    /** The rules for this bug: one that is confirmed, and that the base does not have, is in no released kernel. */
+    /** Returns a copy with the exposure of a bug that triage has judged. */
     KernelFailures of(Bug bug) {
         return new KernelFailures(target, kernel, context, exposureOf(bug));
     }
 
     /**
-     * The rules for a failure that is not judged yet. Its program may crash the base, however harmless the failure is.
+     * Returns a copy for a failure that is not judged yet. With a base, such a failure is always withheld, since its
+     * program may crash the base however harmless it is on the patched kernel.
      */
     KernelFailures unjudged() {
         return target.base() == null ? this : new KernelFailures(target, kernel, context, Exposure.BUG_OF_BASE);
     }
 
+    /**
+     * How much a bug may reveal. One that the patch is shown to cause is in no released kernel, and reveals nothing.
+     */
     private Exposure exposureOf(Bug bug) {
-        if (bug.harmsBase() || bug.isNew() && !bug.isBaseCleared()) {
+        boolean baseMayHaveRelatedBug = bug.isNew() && !bug.isBaseCleared();
+        if (bug.harmsBase() || baseMayHaveRelatedBug) {
             return Exposure.BUG_OF_BASE;
         }
         return isOfPatch(bug) || bug.isBoundedCache() ? Exposure.NONE : Exposure.SAME_FAILURE;
@@ -94,16 +106,17 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         return target.base() != null && bug.isBaseCleared();
     }
 
+    /** The result of a bug that an existing file or test has shown. No file is written. */
     TestResult replayed(String name, Bug bug) {
         return of(bug).result(name, bug);
     }
 
-    /** Writes the counterexample of a new bug. */
+    /** The result of a bug that a search has found. Unless the bug is known, this writes its counterexample. */
     TestResult found(Bug bug) {
-        return of(bug).written(bug);
+        return of(bug).writeAndReport(bug);
     }
 
-    private TestResult written(Bug bug) {
+    private TestResult writeAndReport(Bug bug) {
         Finding finding = bug.finding();
         TestResult test = result(name(finding), bug);
         if (bug.known()) {
@@ -115,13 +128,11 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
             // Not withCounterexample: the HTML report would copy the file.
             return written ? test.withDetail(Redaction.ADVICE + "\nwritten to " + file) : test;
         }
-        KernelCex cex = cex(finding, file);
-
-        return written
-                ? test.withCounterexample(file)
-                        .withLocation(new TestResult.Location(
-                                file.toString(), 1, finding.failure().title(), List.of()))
-                : test.withDetail(cex.print());
+        if (!written) {
+            return test.withDetail(cex(finding, file).print());
+        }
+        TestResult.Location firstLine = new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
+        return test.withCounterexample(file).withLocation(firstLine);
     }
 
     private TestResult result(String name, Bug bug) {

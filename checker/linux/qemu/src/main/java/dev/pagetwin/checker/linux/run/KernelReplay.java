@@ -29,7 +29,14 @@ import java.util.BitSet;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The commands {@code replay} and {@code shrink}. */
+/**
+ * The commands {@code linux replay} and {@code linux shrink} on a booted kernel. Both take counterexamples, which are
+ * files with a program of system calls and the failure that it once showed.
+ *
+ * <p>{@code replay} runs each file and reports whether it still fails. {@code shrink} removes calls from one file while
+ * the failure stays the same. If a patch is under test, both also use the base, the kernel without it, to tell whether
+ * a failure is new.
+ */
 public final class KernelReplay {
     /** The message of a PASS of {@link #shrink}. */
     public static final String SHRUNK = "the shrunk counterexample fails from the initial state";
@@ -38,7 +45,10 @@ public final class KernelReplay {
     private final RunContext context;
     private final KernelSummary summary;
     private final Runner runner;
+
+    /** Null if there is no patch, or its base does not build or boot. */
     private final @Nullable Runner base;
+
     private final Replayer replayer;
 
     public KernelReplay(KernelRun run) {
@@ -50,22 +60,27 @@ public final class KernelReplay {
         this.replayer = new Replayer(runner, base, run.features());
     }
 
-    /** Replays each input. If {@code strict}, a recorded behaviour change fails if the two kernels still differ. */
+    /**
+     * Replays each input, and reports which failures of the base the patch has fixed.
+     *
+     * @param strict whether a recorded behaviour change fails the run if the two kernels still differ
+     */
     public void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
         OverallProgress.stage(context, 1);
-        List<Finding> ofBase = new ArrayList<>();
+        List<Finding> baseFailures = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
             context.progress().at("replaying", i, inputs.size());
-            ofBase.addAll(replayInput(inputs.get(i), strict, debugger));
+            baseFailures.addAll(replayInput(inputs.get(i), strict, debugger));
         }
         summary.review(runner.forReview());
-        run.findFixed(ofBase);
+        run.findFixed(baseFailures);
     }
 
     /**
      * Replays and reports one input. If it passes, returns its failures on the base, which the series may have fixed.
      */
     private List<Finding> replayInput(KernelInput input, boolean strict, Debugger debugger) {
+        // Measure the coverage of this input alone: one that runs no changed code cannot show a fix.
         BitSet ranEarlier = (BitSet) runner.coverage().clone();
         runner.coverage().clear();
         Replayer.Result result = replayer.replay(input, Code.NONE);
@@ -84,8 +99,8 @@ public final class KernelReplay {
             return List.of();
         }
         boolean passed = result.end() == ReplayEnd.COMPLETED;
-        List<Finding> ofBase = passed && mayRunPatch ? failuresOnBase(input) : List.of();
-        String listing = listing(input, ofBase, debugger);
+        List<Finding> baseFailures = passed && mayRunPatch ? failuresOnBase(input) : List.of();
+        String listing = publicListing(input, baseFailures, debugger);
         if (passed
                 && input instanceof KernelInput.Calls calls
                 && calls.recordedFailure().kind() == Failure.Kind.CHANGE) {
@@ -94,7 +109,7 @@ public final class KernelReplay {
             summary.add(VerdictTable.judge(evidence).withDetail(listing));
         }
         debugger.stopForGdb(replayer.programs(input), input.recordedFailure());
-        return ofBase;
+        return baseFailures;
     }
 
     private List<Finding> failuresOnBase(KernelInput input) {
@@ -108,13 +123,13 @@ public final class KernelReplay {
     }
 
     /**
-     * The log of an input that has not failed. Empty if it may show a security bug of the base or, without a base, of
-     * another kernel.
+     * Returns the calls and the kernel log of an input that has not failed. The text is empty if it could reveal a
+     * security bug of the base or, without a base, of the kernel on which the file was recorded.
      */
-    private String listing(KernelInput input, List<Finding> ofBase, Debugger debugger) {
+    private String publicListing(KernelInput input, List<Finding> baseFailures, Debugger debugger) {
         Failure recorded = input.recordedFailure();
         boolean sensitiveElsewhere = base == null && recorded != null && recorded.sensitive();
-        if (sensitiveElsewhere || ofBase.stream().anyMatch(finding -> Redaction.withholds(finding))) {
+        if (sensitiveElsewhere || baseFailures.stream().anyMatch(finding -> Redaction.withholds(finding))) {
             debugger.noteWithheld();
             return "";
         }
@@ -122,14 +137,15 @@ public final class KernelReplay {
     }
 
     /**
-     * Reports failures up to the first new one, since a known failure must not hide it and later ones are mostly its
-     * consequences. Returns the new failure, or else the first.
+     * Judges and reports the failures of one replay, up to the first new one. A known failure must not hide that one,
+     * and later ones are mostly its consequences. Returns the new failure, or else the first.
      */
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
-            Judgement judgement = run.judge().judge(finding, false);
-            Bug bug = RaceStacks.addTo(bug(judgement.finding(), judgement), runner, context.stop());
+            Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
+            Bug bug = RaceStacks.addTo(asBug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
+            // The replay tries other timings of races and other injected faults if those of the file show nothing.
             boolean varied = input instanceof KernelInput.Calls calls
                     && !calls.cex().finding().programs().containsAll(finding.programs());
             if (varied) {
@@ -143,17 +159,18 @@ public final class KernelReplay {
         return result.failures().get(0);
     }
 
-    private Bug bug(Finding shown, Judgement judgement) {
+    /** A judged failure that was seen once. */
+    private Bug asBug(Finding shown, Judgement judgement) {
         return new Bug(shown.signature(), judgement, 1, run.judge().harmsBase(shown));
     }
 
-    /** Reports whether the two kernels still differ in what a file has recorded. */
+    /** Reports a file that records a behaviour change, by reading the recorded value on both kernels again. */
     private void addChange(KernelInput.Calls input, boolean strict, String listing) {
         Finding change = input.cex().finding();
         run.releaseVms();
-        String now = Change.valueOn(runner.image(), change);
-        String was = base == null ? now : Change.valueOn(base.image(), change);
-        ReplayedChange evidence = new ReplayedChange(input.name(), change.failure(), now, was, base != null, strict);
+        String patchedValue = Change.valueOn(runner.image(), change);
+        String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
+        ReplayedChange evidence = new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, base != null, strict);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
             summary.compared(List.of(test), strict);
@@ -175,28 +192,30 @@ public final class KernelReplay {
         if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
             throw new BadInput(input.name() + ": a regression needs --tree and --patch, to compare with the base");
         }
-        Replayer.Result before = replayer.replay(input, Code.NONE);
-        if (before.failures().isEmpty()) {
-            summary.add(new NothingToShrink(new ReplayedFile(input.name(), before.end(), before.message())));
+        Replayer.Result replayed = replayer.replay(input, Code.NONE);
+        if (replayed.failures().isEmpty()) {
+            summary.add(new NothingToShrink(new ReplayedFile(input.name(), replayed.end(), replayed.message())));
             return;
         }
-        Finding start = before.failures().get(0);
+        Finding original = replayed.failures().get(0);
         context.progress().at("shrinking", 0, 0);
-        Judgement judgement = run.judge().judge(start, base != null);
+        // With a base, the judge shrinks a failure while it finds out whether that is new.
+        Judgement judgement = run.judge().judge(original, base != null);
         Finding shrunk = judgement.finding();
         boolean judgeHasShrunk = base != null
-                && (judgement instanceof Judgement.New || start.failure().source() == Failure.Source.BASE);
+                && (judgement instanceof Judgement.New || original.failure().source() == Failure.Source.BASE);
         if (!judgeHasShrunk) {
             // The judge spends little on a known bug, but here the user has asked for it.
-            shrunk = Shrinker.shrink(runner, run.features(), context.stop(), start, smaller -> true, smaller -> false);
+            shrunk = Shrinker.shrink(runner, run.features(), context.stop(), original, smaller -> true, smaller -> false);
         }
         if (base != null) {
-            summary.line(Topic.BASE, aboutBase(judgement));
+            summary.line(Topic.BASE, describeBase(judgement));
         }
-        writeShrunk(start, shrunk, judgement, file);
+        writeShrunk(original, shrunk, judgement, file);
     }
 
-    private static String aboutBase(Judgement judgement) {
+    /** Says whether the base has a failure too, as a line of the summary. */
+    private static String describeBase(Judgement judgement) {
         if (judgement instanceof Judgement.Known known) {
             return known.rule().text();
         }
@@ -206,15 +225,16 @@ public final class KernelReplay {
         return "does not have this failure";
     }
 
-    private void writeShrunk(Finding start, Finding shrunk, Judgement judgement, Path input) {
-        KernelFailures rules = run.failures().of(bug(shrunk, judgement));
+    /** Writes the shrunk counterexample under the file name of {@code input}, and reports how many calls are left. */
+    private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path input) {
+        KernelFailures rules = run.failures().of(asBug(shrunk, judgement));
         boolean fromStdin = input.toString().equals("-");
         String name = fromStdin
                 ? KernelFailures.name(shrunk) + Counterexamples.EXTENSION
                 : String.valueOf(input.getFileName());
         Path output = rules.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(
-                output, shrunk.program().calls().size(), start.program().calls().size(), rules.write(shrunk, output));
+                output, shrunk.program().calls().size(), original.program().calls().size(), rules.write(shrunk, output));
         summary.add(evidence);
         if (evidence.written()) {
             summary.line(Topic.SHRUNK, evidence.message());

@@ -48,12 +48,23 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What all commands on a booted {@link KernelTarget} share. Results accumulate, so that a failure of QEMU loses none.
+ * The state of one command on a booted kernel. {@link #run} boots the kernel, probes its features, creates this record,
+ * and passes it to the command: a search, a replay or the user's tests. The command adds results to the summary as it
+ * goes, so that a failure of QEMU loses none. The collections in this record start empty, and are filled in the same
+ * way.
  *
- * @param regressions the new failures, by the name of their test
+ * @param summary receives the results and the lines of the report
+ * @param runner runs programs on the kernel under test
+ * @param base runs programs on the kernel without the patch under test; null if there is no such kernel
+ * @param features what the kernel under test supports
+ * @param baseline the signatures of the failures that the kernel is known to have
+ * @param judge repeats and shrinks a failure, and decides whether it is new
+ * @param reported the bugs that have a result so far, known ones included
+ * @param regressions the failures that the patch is shown to cause, by the name of their result
  * @param tables the pages of the failures, as far as {@link FailurePages} has read them
- * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
- * @param hits the transitions of the searches that ran changed code
+ * @param samples a few programs that represent the searches: the failing ones, and some for each path through the
+ *     patch. They are later run on the base, to cover deleted lines.
+ * @param hits the calls of the searches that ran changed code, each as the state that it leads to
  * @param ranOnBase the instructions of the base that count towards the coverage of deleted lines
  */
 public record KernelRun(
@@ -73,7 +84,10 @@ public record KernelRun(
         BitSet ranOnBase) {
 
     /**
-     * Boots and probes a kernel, and runs the command if it can be tested. Returns null if the boot or a probe fails.
+     * Boots and probes a kernel, and runs the command if the kernel has swap and MTE. A crash outside a test program,
+     * or a failure of QEMU, becomes a result in the summary.
+     *
+     * @return the finished run, or null if the boot or a probe has failed
      */
     public static @Nullable KernelRun run(
             KernelTarget target,
@@ -91,9 +105,9 @@ public record KernelRun(
             if (reportBootErrors(errorsOfBase, runner.bootErrors(), context, summary)) {
                 return null;
             }
-            boot(target.vm(), runner, summary);
+            checkGuest(target.vm(), runner, summary);
             Capabilities kernel = FeatureProbe.features(runner);
-            List<Signature> baseline = baseline(target, kernel.release(), context, summary);
+            List<Signature> baseline = readBaseline(target, kernel.release(), context, summary);
             Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
             run = new KernelRun(
                     target,
@@ -133,8 +147,10 @@ public record KernelRun(
     }
 
     /**
-     * Returns whether the errors fail the run. Any test would then show only their consequences. {@code ofBase} is null
-     * without a base.
+     * Reports the requests of the executor (the test program in the guest) that failed at boot. Returns whether any
+     * that succeed on the base fail the run. Tests would then show only their consequences.
+     *
+     * @param ofBase the errors at the boot of the base; null without a base
      */
     private static boolean reportBootErrors(
             @Nullable List<ExecutorError> ofBase,
@@ -155,7 +171,8 @@ public record KernelRun(
         return context.fails(VerdictTable.judge(regression));
     }
 
-    private static void boot(VmConfig vm, Runner runner, KernelSummary summary) {
+    /** Checks that the kernel has accepted each {@code --set}, and notes the versions of the tools. */
+    private static void checkGuest(VmConfig vm, Runner runner, KernelSummary summary) {
         vm.refusedSettings(runner.vm()).forEach((setting, error) -> {
             String expected = error.equals("ENOENT") ? "a file that it has" : "a value that it takes";
             throw new BadInput("--set " + setting + ": the kernel returns " + error + ", expected " + expected);
@@ -167,6 +184,7 @@ public record KernelRun(
         }
     }
 
+    /** If the guest was booted with special memory options, asks it which are in force, and notes those. */
     private static void reportMemoryOptions(VmConfig vm, Runner runner, KernelSummary summary) {
         if (MemoryOptions.anyIn(vm)) {
             runner.reset(Call.of(CallType.SETUP));
@@ -174,10 +192,13 @@ public record KernelRun(
         }
     }
 
-    private static List<Signature> baseline(
+    /**
+     * Returns the signatures of the known failures: from {@code --baseline}, or else from the target's default lists.
+     */
+    private static List<Signature> readBaseline(
             KernelTarget target, String release, RunContext context, KernelSummary summary) {
         Stream<Baseline> baselines = Stream.of(context.baseline());
-        // By identity: an empty file of the user's turns the default off.
+        // Compare by identity: an empty --baseline equals NONE, but must turn the default lists off.
         if (!target.known().isEmpty() && context.baseline() == Baseline.NONE) {
             List<Path> files = target.known();
             if (target.base() == null) {
@@ -204,16 +225,20 @@ public record KernelRun(
         return base == null ? baseline.stream().map(Signature::toString).collect(Collectors.toSet()) : Set.of();
     }
 
+    /** The writer of counterexamples and results for this kernel. */
     public KernelFailures failures() {
         return new KernelFailures(target, features, context, Redaction.Exposure.SAME_FAILURE);
     }
 
-    /** The work of the judge so far; see {@link Runner#cost}. */
+    /** The work that both runners have done so far; see {@link Runner#cost}. */
     long cost() {
         return runner.cost() + (base == null ? 0 : base.cost());
     }
 
-    /** Reports a bug that a strategy has found, and writes its counterexample. */
+    /**
+     * Reports a bug that a search strategy has found, and writes its counterexample. A new bug is dropped if one that
+     * was reported earlier covers it.
+     */
     public void report(Bug bug, String strategy) {
         if (bug.known() || reported.stream().noneMatch(seen -> seen.covers(bug))) {
             TestResult test = new FailurePages(this).explain(failures().found(bug), bug);
@@ -221,19 +246,22 @@ public record KernelRun(
             if (!bug.attempts().isEmpty()) {
                 summary.detail(Topic.TRIAGE, TriageLog.text(test.name(), bug.attempts(), withheld));
             }
-            // Even the strategy says something about the trigger of a security bug.
+            // For a possible security bug, even the name of the strategy would hint at the trigger.
             add(bug, withheld ? test : test.withDetail(test.detail().stripTrailing() + "\nFound by: " + strategy));
         }
     }
 
-    /** Counts all that the base has run towards the coverage, after a command that has given it the user's programs. */
+    /**
+     * Counts all code that the base has run towards the coverage of deleted lines. Call this only after a command that
+     * ran the user's own programs on the base.
+     */
     public void countBaseCoverage() {
         if (base != null) {
             ranOnBase.or(base.coverage());
         }
     }
 
-    /** The threads of a search take over the VMs that are booted already. */
+    /** Returns the runners' guests to their pools, so that the threads of a search can use them without a boot. */
     public void releaseVms() {
         runner.close();
         if (base != null) {
@@ -241,6 +269,7 @@ public record KernelRun(
         }
     }
 
+    /** Adds the result of a bug, and records it as a regression if the patch causes it and no baseline accepts it. */
     void add(Bug bug, TestResult test) {
         summary.add(test);
         reported.add(bug);
@@ -250,34 +279,48 @@ public record KernelRun(
         }
     }
 
-    /** Reports which of these failures of the base are gone. A patch that fails has fixed nothing. */
+    /**
+     * Reports which of these failures of the base the patch has fixed. Does nothing if the run has failed or was
+     * interrupted.
+     */
     void findFixed(List<Finding> ofBase) {
         if (regressions.isEmpty()
                 && summary.tests().stream().noneMatch(context::fails)
                 && !context.stop().requested()) {
-            summary.fixed(ofBase.stream().flatMap(this::fixed).toList());
+            List<Finding> fixes = new ArrayList<>();
+            for (Finding baseFailure : ofBase) {
+                Finding fix = confirmFix(baseFailure);
+                if (fix != null) {
+                    fixes.add(fix);
+                }
+            }
+            summary.fixed(fixes);
         }
     }
 
-    /** A fix is a failure that would be new if the patch were taken back, and that this run has not met elsewhere. */
-    private Stream<Finding> fixed(Finding ofBase) {
+    /**
+     * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. It is fixed if this run has not
+     * met it on the patched kernel, and if the judge calls it new when the two kernels swap roles.
+     */
+    private @Nullable Finding confirmFix(Finding ofBase) {
         Runner unpatched = base;
         if (unpatched == null
                 || !canShowFix(ofBase)
                 || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))
                 || ofBase.repeatedOn(runner) != null) {
-            return Stream.empty();
+            return null;
         }
         Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
-        return reversed.judge(ofBase, true) instanceof Judgement.New fixed
-                        && fixed.finding().completesAlikeOn(runner, unpatched)
-                ? Stream.of(fixed.finding())
-                : Stream.empty();
+        if (reversed.judge(ofBase, /* shrink= */ true) instanceof Judgement.New fixed
+                && fixed.finding().completesAlikeOn(runner, unpatched)) {
+            return fixed.finding();
+        }
+        return null;
     }
 
     /**
-     * Whether a pass of this program shows a fix. Any patch moves the window of a race, so such a bug may still be
-     * there.
+     * Whether a pass of this program shows a fix. That is not so if it has a race or kills a process: any patch moves
+     * the timing, so the bug may still be there.
      */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));

@@ -44,13 +44,32 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The commands {@code check} and {@code explore}: it connects the strategies to an engine, the judge and the report.
+ * The search of {@code linux check} and {@code linux explore} on a booted kernel. This class only connects the parts:
+ *
+ * <ol>
+ *   <li>A {@link SearchPlan} chooses the strategies that generate test programs, and their shares of the budget.
+ *   <li>A {@link Scheduler} hands their jobs to an {@link Engine}, which runs them on threads or on a cluster. The
+ *       results collect in a {@link Corpus}.
+ *   <li>{@link Triage} judges each failure, and decides when the search ends.
+ *   <li>{@link SearchReport} says what was tested.
+ * </ol>
+ *
+ * <p>Programs begin in a <em>start state</em>, which is a folio in a given condition, such as swapped out and shared. A
+ * <em>transition</em> is one call made in one state. The <em>base</em> is the kernel without the patch under test. The
+ * base's <em>index</em> records which transitions reach each kernel function, so that the search of a patch can begin
+ * with those that reach the changed ones. It takes a search of its own to build, and is cached. Budgets are counted in
+ * <em>steps</em>, each the work of an average call.
  */
 public final class KernelSearch {
-    /** The parts of the remaining progress bar that the search before the index, the index and the main search take. */
+    /**
+     * The shares of the remaining progress bar for the early search, for building the index, and for the main search.
+     */
     private static final double EARLY_PROGRESS = 0.05, INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
 
-    /** Entries of the corpus up to this rank together take each known path through the changed functions. */
+    /**
+     * The corpus entries up to this rank become the run's samples. Together they take each known path through the
+     * changed functions.
+     */
     private static final int MAX_SAMPLE_RANK = 2;
 
     /**
@@ -58,9 +77,12 @@ public final class KernelSearch {
      *
      * @param indexing null to search without an index
      * @param features gives the features of the base, from those of the tested kernel
-     * @param incomplete whether the instructions that have run leave changed lines that are worth a longer search
+     * @param policy how differences in behaviour from the base are reported
+     * @param incomplete tells from the instructions that have run whether enough changed lines are left to extend the
+     *     search
      * @param firstTransitions made before those of the index, each given as the state after its call
-     * @param sourceFunctions the changed functions whose counterexamples run first in a search without an index
+     * @param sourceFunctions the names of the changed functions; without an index, the counterexamples that end in one
+     *     of them are replayed first
      */
     public record Tree(
             BuiltTree kernels,
@@ -75,11 +97,12 @@ public final class KernelSearch {
      * How a search gets the base's index.
      *
      * @param budget the work of building the index
-     * @param stepsBefore the steps in which a new failure makes the index unnecessary
+     * @param stepsBefore the length of an early search without the index; if that finds a new failure, no index is
+     *     needed
      */
     public record Indexing(SearchBudget budget, long stepsBefore) {}
 
-    /** A search whose engine is open. */
+    /** A search that is ready to run or to continue. Its engine must be closed, which running it to its end does. */
     private record Search(Corpus corpus, List<StartState> starts, Scheduler scheduler, Engine engine) {}
 
     /** The saved seed, reused by {@code --resume}. */
@@ -88,11 +111,21 @@ public final class KernelSearch {
     private final KernelRun run;
     private final KernelTarget target;
     private final RunContext context;
+
+    /** Describes the guests and the patch, for a cluster's workers and as the key of saved results. */
     private final Campaign campaign;
+
     private final Kernels kernels;
-    private final StartStates valid;
-    private final @Nullable Store saved;
+
+    /** The start states that this kernel supports. */
+    private final StartStates validStarts;
+
+    /** The directory of {@code --resume}, or null. */
+    private final @Nullable Store resumeStore;
+
     private final long seed;
+
+    /** The names of the tested kernel's functions that contain changed instructions. */
     private final Set<String> changedFunctions = new HashSet<>();
 
     public KernelSearch(KernelRun run) {
@@ -112,26 +145,29 @@ public final class KernelSearch {
         this.campaign = new Campaign(target.vm(), base, run.features(), patch);
         this.kernels =
                 new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image());
-        this.valid = new StartStates(run.features());
+        this.validStarts = new StartStates(run.features());
 
         Path resume = target.search().resume();
         // A subdirectory can be made owner-only without changing the user's directory.
         Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
         Seed earlier = store == null || target.search().seeded() ? null : store.read("seed", Seed.class);
-        this.saved = store;
+        this.resumeStore = store;
         this.seed = earlier == null ? context.seed() : earlier.value;
         if (store != null) {
             store.write("seed", new Seed(seed));
         }
     }
 
-    /** The budget that the user's options leave of a default one. */
-    static SearchBudget budget(RunContext context, SearchBudget standard) {
+    /**
+     * Returns the budget of a search: {@code --steps} if given, unlimited if {@code --for} ends it by time, and
+     * otherwise {@code defaultBudget}.
+     */
+    static SearchBudget budget(RunContext context, SearchBudget defaultBudget) {
         Long steps = context.budget().steps();
         if (steps != null) {
             return SearchBudget.of(steps);
         }
-        return context.budget().time() == null ? standard : SearchBudget.UNLIMITED;
+        return context.budget().time() == null ? defaultBudget : SearchBudget.UNLIMITED;
     }
 
     /**
@@ -144,29 +180,34 @@ public final class KernelSearch {
         List<KernelInput> inputs =
                 target.regressions().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(target.search().strategies());
-        Triage triage = new Triage(run, target.failFast(), tree == null ? executed -> false : tree.incomplete);
+        Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.incomplete;
+        Triage triage = new Triage(run, target.failFast(), needsMoreCoverage);
         Search search = chooseSearch(tree, inputs, triage);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
-        finish(search, budget, triage, 0, tree == null ? ChangeResults.Policy.LENIENT : tree.policy);
-        return hits(search.corpus);
+        runAndReport(search, budget, triage, /* depth= */ 0, tree == null ? ChangeResults.Policy.LENIENT : tree.policy);
+        return transitionsThatRanPatch(search.corpus);
     }
 
     /**
-     * Returns the search that gets the budget. The index costs more than that search, and most bugs show without it. So
-     * a short search comes first, and goes on if it finds one. It also precedes a cached index, since the report must
-     * not depend on the cache.
+     * Returns the search that gets the budget. Building the index costs more than that search, and most bugs show
+     * without it. So a short search without the index comes first. If it finds a new failure, it is returned, to be
+     * continued. Otherwise a new search starts from the index. The short search runs even if the index is cached, since
+     * the report must not depend on the cache.
+     *
+     * @param inputs the counterexamples to replay
      */
     private Search chooseSearch(@Nullable Tree tree, List<KernelInput> inputs, Triage triage) {
         Dice dice = new Dice(seed);
         Dice earlyDice = dice.split();
-        List<StartState> starts = valid.covering(earlyDice);
+        List<StartState> starts = validStarts.covering(earlyDice);
         Indexing indexing = tree == null ? null : tree.indexing;
+        // An index helps only if there is a base, and changed code to aim at.
         if (tree == null || indexing == null || !kernels.compared() || !kernels.directed()) {
-            return plan(tree, null, inputs, starts, dice);
+            return planCheck(tree, null, inputs, starts, dice);
         }
 
         if (indexing.stepsBefore > 0) {
-            Search early = plan(tree, null, inputs, starts, earlyDice);
+            Search early = planCheck(tree, null, inputs, starts, earlyDice);
             run.releaseVms();
             OverallProgress.stage(context, EARLY_PROGRESS);
             if (triage.decidesWithin(indexing.stepsBefore, early.corpus, early.scheduler, early.engine)) {
@@ -180,16 +221,18 @@ public final class KernelSearch {
                             "with the base's index, after " + Phrases.count(indexing.stepsBefore, "step")
                                     + " without it, which are not counted");
         }
-        Index index = index(tree, indexing.budget, inputs);
+        Index index = loadOrBuildIndex(tree, indexing.budget, inputs);
         if (index != null) {
             index.failures().forEach(triage::failsOnBase);
         }
-        return plan(tree, index, inputs, starts, dice);
+        return planCheck(tree, index, inputs, starts, dice);
     }
 
-    private Search plan(
+    /** Prepares a search of {@code check}, with or without the index. */
+    private Search planCheck(
             @Nullable Tree tree, @Nullable Index index, List<KernelInput> inputs, List<StartState> starts, Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
+        // The index knows which counterexamples take no path of their own through the changed functions.
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
                 ? index.redundant(names(inputs), this::isChanged)
                 : Set.of();
@@ -210,19 +253,29 @@ public final class KernelSearch {
         if (!related.isEmpty()) {
             shares.add(0, plan.forRelated(related));
         }
-        boolean isFirst = tree != null && tree.indexing != null && tree.indexing.stepsBefore > 0 && index == null;
-        return open(plan, shares, isFirst && target.failFast() ? SearchBudget.BEFORE_SECOND_GUESTS : 0);
+        boolean isEarlySearch = tree != null && tree.indexing != null && tree.indexing.stepsBefore > 0 && index == null;
+        // With --fail-fast, the early search may end before the guests of a second thread would pay off.
+        long stepsAlone = isEarlySearch && target.failFast() ? SearchBudget.BEFORE_SECOND_GUESTS : 0;
+        return openEngine(plan, shares, stepsAlone);
     }
 
-    private Search open(SearchPlan plan, List<Scheduler.Share> shares, long stepsAlone) {
+    /**
+     * Starts the engine for a plan. With {@code --resume}, it saves each result and reuses saved ones.
+     *
+     * @param stepsAlone the number of steps for which the engine uses only one thread
+     */
+    private Search openEngine(SearchPlan plan, List<Scheduler.Share> shares, long stepsAlone) {
         Engine engine = target.search().engine(campaign, kernels, stepsAlone, context);
-        Store store = saved;
+        Store store = resumeStore;
         if (store != null) {
             engine = new Journal(store, engine, context.stop());
         }
         return new Search(plan.corpus(), plan.starts(), new Scheduler(plan.corpus(), shares), engine);
     }
 
+    /**
+     * The transitions to make first: those given with the tree, and those of the index that reach a changed function.
+     */
     private List<State> seedTransitions(@Nullable Tree tree, @Nullable Index index) {
         List<State> seeds = new ArrayList<>();
         if (tree != null) {
@@ -232,26 +285,28 @@ public final class KernelSearch {
             seeds.addAll(index.entering(this::isChanged));
         }
         // The patch may have broken a feature that a state uses.
-        seeds.removeIf(state -> !valid.contains(state.start()));
+        seeds.removeIf(state -> !validStarts.contains(state.start()));
         return seeds;
     }
 
-    private boolean isChanged(KernelFunction ofBase) {
-        return changedFunctions.contains(ofBase.name())
-                || ofBase.has(campaign.patch().old());
+    /** Whether the patch changes a function of the base, by adding code to it or by deleting code from it. */
+    private boolean isChanged(KernelFunction baseFunction) {
+        return changedFunctions.contains(baseFunction.name())
+                || baseFunction.has(campaign.patch().old());
     }
 
     private void reportSkippedStrategies(Set<Strategy> chosen) {
         for (Strategy strategy : Strategy.values()) {
             if (!chosen.contains(strategy)) {
-                String helps = SearchPlan.runs(strategy, chosen) ? "; it only finds calls for the others" : "";
-                run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + helps);
+                String remark = SearchPlan.runs(strategy, chosen) ? "; it only finds calls for the others" : "";
+                run.summary().line(Topic.SKIPPED, strategy + ", because of --strategy" + remark);
                 run.summary().caveat("only some strategies ran");
             }
         }
     }
 
-    private static List<State> hits(Corpus corpus) {
+    /** The transitions that ran changed code, by rank, each as the state that it leads to. */
+    private static List<State> transitionsThatRanPatch(Corpus corpus) {
         return corpus.entries().stream()
                 .sorted(Comparator.comparingInt(Corpus.Entry::rank))
                 .map(Corpus.Entry::transition)
@@ -261,13 +316,16 @@ public final class KernelSearch {
                 .toList();
     }
 
-    /** Makes every call in every state. With a patch, failures are injected into the calls that reach it. */
+    /**
+     * Makes every call in every state, up to the requested depth. With a patch, faults are also injected into the calls
+     * that reach it.
+     */
     public void explore(ExploreRequest request, ChangeResults.Policy policy) {
-        List<StartState> starts = request.starts(valid, new Dice(seed));
+        List<StartState> starts = request.starts(validStarts, new Dice(seed));
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, List.of(), List.of(), new Dice(seed));
-        Search search = open(plan, plan.forExplore(request.depth()), /* stepsAlone= */ 0);
-        finish(
+        Search search = openEngine(plan, plan.forExplore(request.depth()), /* stepsAlone= */ 0);
+        runAndReport(
                 search,
                 SearchBudget.UNLIMITED,
                 new Triage(run, /* failFast= */ true, executed -> false),
@@ -275,8 +333,12 @@ public final class KernelSearch {
                 policy);
     }
 
-    /** Runs a search to its end, and reports it. */
-    private void finish(Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
+    /**
+     * Runs a search to its end, and reports it.
+     *
+     * @param depth the depth of an exploration; 0 for a check
+     */
+    private void runAndReport(Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
         Corpus corpus = search.corpus;
         run.releaseVms();
         OverallProgress.stage(context, SEARCH_PROGRESS);
@@ -311,22 +373,22 @@ public final class KernelSearch {
     }
 
     /** Reads the base's index from the cache, or builds it. Returns null if there is no base. */
-    private @Nullable Index index(Tree tree, SearchBudget budget, List<KernelInput> inputs) {
+    private @Nullable Index loadOrBuildIndex(Tree tree, SearchBudget budget, List<KernelInput> inputs) {
         Runner base = run.base();
         VmConfig vm = target.base();
         if (base == null || vm == null) {
             return null;
         }
         Capabilities features = tree.features.apply(run.features());
-        Campaign ofBase = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
-        Store store = new Store(tree.kernels.first().directory(), ofBase, run.summary()::problem);
+        Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
+        Store store = new Store(tree.kernels.first().directory(), baseCampaign, run.summary()::problem);
         String name = "index-"
                 + Digest.of(
                         budget.toString(),
                         inputs.stream().map(KernelInput::text).collect(Collectors.joining()));
         Index index = store.read(name, Index.class);
         if (index == null) {
-            index = buildIndex(ofBase, base.functions(), inputs, budget);
+            index = buildIndex(baseCampaign, base.functions(), inputs, budget);
             if (!context.stop().requested()) {
                 store.write(name, index);
             }
@@ -336,17 +398,17 @@ public final class KernelSearch {
 
     /** Searches the base with the default seed, so that one index serves every {@code --seed}. */
     private Index buildIndex(
-            Campaign ofBase, List<KernelFunction> functions, List<KernelInput> inputs, SearchBudget budget) {
+            Campaign baseCampaign, List<KernelFunction> functions, List<KernelInput> inputs, SearchBudget budget) {
         // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
-        try (VmPool vms = new VmPool(ofBase.vm())) {
+        try (VmPool vms = new VmPool(baseCampaign.vm())) {
             IndexBuilder builder = new IndexBuilder(functions, context.progress(), context.stop());
-            Corpus baseCorpus = new Corpus(new Kernels(ofBase.kernel(), Patch.NONE, vms, null), /* indexing= */ true);
+            Corpus baseCorpus = new Corpus(new Kernels(baseCampaign.kernel(), Patch.NONE, vms, null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
             List<StartState> starts = baseCorpus.valid().covering(dice.split());
             run.releaseVms();
             OverallProgress.stage(context, INDEX_PROGRESS);
             SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), inputs, dice);
-            Engine engine = target.search().engine(ofBase, baseCorpus.kernels(), context);
+            Engine engine = target.search().engine(baseCampaign, baseCorpus.kernels(), context);
             new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);
             return builder.build(names(inputs));
         }

@@ -12,11 +12,14 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A whole kernel under QEMU.
+ * A kernel image to test under QEMU, with the user's options. Each command boots it through {@link KernelRun}, does its
+ * work, and returns the report. For a source tree, the package {@code tree} builds the images and then describes them
+ * with this record too.
  *
- * @param base the kernel without the patch under test, or null: a failure that it has too is known
+ * @param vm the guest of the kernel under test
+ * @param base the guest of the kernel without the patch under test, or null; a failure that it has too is not new
  * @param options the options that select this kernel, for the replay command
- * @param known the baselines to use if the user gives none
+ * @param known the files that list this kernel's known failures, used unless the user gives {@code --baseline}
  * @param regressions the counterexamples that a check replays first
  * @param failFast whether the search ends at the first new failure that is confirmed
  */
@@ -37,7 +40,7 @@ public record KernelTarget(
 
     @Override
     public RunResult check(UserTests tests, RunContext context) {
-        return run(context, run -> tests.before(run, null, () -> new KernelSearch(run).check(null)), "")
+        return run(context, run -> tests.runThenSearch(run, null, () -> new KernelSearch(run).check(null)), "")
                 .written(context, verbose);
     }
 
@@ -47,7 +50,7 @@ public record KernelTarget(
         return new OpenKernel() {
             @Override
             public RunResult run(UserTests tests, RunContext context) {
-                return runOn(guests, context, run -> tests.run(run, null, 1), UserTests.PASSED)
+                return runOn(guests, context, run -> tests.run(run, /* built= */ null, /* share= */ 1), UserTests.PASSED)
                         .brief();
             }
 
@@ -84,19 +87,25 @@ public record KernelTarget(
                 .listed();
     }
 
-    private KernelReport run(RunContext context, Consumer<KernelRun> command, String passed) {
+    /** Runs a command in guests that are shut down afterwards. */
+    private KernelReport run(RunContext context, Consumer<KernelRun> command, String passMessage) {
         try (Guests guests = new Guests()) {
-            return runOn(guests, context, command, passed);
+            return runOn(guests, context, command, passMessage);
         }
     }
 
-    private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passed) {
+    /**
+     * Runs a command in the given guests, which stay booted.
+     *
+     * @param passMessage the message of a PASS; if empty, the report says how much was tested
+     */
+    private KernelReport runOn(Guests guests, RunContext context, Consumer<KernelRun> command, String passMessage) {
         KernelSummary summary = new KernelSummary();
         try {
             KernelRun.run(this, guests.runner(vm), null, context, summary, command);
         } finally {
             guests.release();
         }
-        return summary.report(summary.tests(), context, passed);
+        return summary.report(summary.tests(), context, passMessage);
     }
 }

@@ -27,8 +27,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs one litmus test: connects the sweeps of both kernels to an engine and to the judge. {@link SweptTest} collects
- * the results.
+ * Runs one litmus test on a booted kernel. A litmus test is a short list of system calls, with variables that give it
+ * several cases. Its <em>sweep</em> runs every case, with each race preempted at one point after another and with each
+ * injected fault, and collects the outcomes.
+ *
+ * <p>This class runs the {@link Sweep} on the kernel under test, and then on the base (the kernel without the patch) if
+ * there is one. Failures go to {@link Triage}. {@link SweptTest} then turns the outcomes into test results.
  */
 final class LitmusRun {
     private final KernelRun run;
@@ -54,6 +58,7 @@ final class LitmusRun {
         this.test = runnable.test();
     }
 
+    /** Returns why this kernel cannot run the program of a case, or null if it can. */
     private static @Nullable String whySkipped(Program program, Capabilities kernel, boolean isImage) {
         Feature missing = kernel.lacks(program);
         if (missing == null) {
@@ -64,22 +69,22 @@ final class LitmusRun {
     }
 
     /**
-     * Watches the sweep of one kernel. Only the failures of the kernel under test go to the judge, which asks the base
-     * itself.
+     * Receives the results of one kernel's sweep, and shows its progress. Only the failures of the kernel under test
+     * are judged. Those of the base are just recorded, since the judge runs the base itself when it needs to.
      */
     private final class Watcher implements Sweep.Listener {
-        private final boolean ofBase;
+        private final boolean watchesBase;
 
-        Watcher(boolean ofBase) {
-            this.ofBase = ofBase;
+        Watcher(boolean watchesBase) {
+            this.watchesBase = watchesBase;
         }
 
         @Override
         public void take(JobResult result) {
-            if (ofBase) {
+            if (watchesBase) {
                 for (JobResult.Failed failed : result.failures()) {
                     triage.failsOnBase(
-                            new Finding(failed.program(), failed.ours().get(0)));
+                            new Finding(failed.program(), failed.ours().get(0))); // In this sweep, "ours" is the base.
                 }
             } else {
                 triage.judge(test.name(), result.failures());
@@ -88,7 +93,7 @@ final class LitmusRun {
 
         @Override
         public void at(String activity, long done, long total) {
-            run.context().progress().at(test.fileName() + (ofBase ? " on the base, " : ", ") + activity, done, total);
+            run.context().progress().at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
         }
 
         @Override
@@ -102,7 +107,12 @@ final class LitmusRun {
         }
     }
 
-    /** Runs the test, and adds its results to the summary. The test takes {@code share} of the remaining progress. */
+    /**
+     * Runs the test, and adds its results to the summary.
+     *
+     * @param exhaustive whether races are preempted at every instruction
+     * @param share the part of the remaining progress bar that the test takes
+     */
     void run(boolean exhaustive, double share) {
         runnable.caveats().forEach(run.summary()::caveat);
         if (test.cases().isEmpty()) {
@@ -110,20 +120,24 @@ final class LitmusRun {
             return;
         }
         int earlierResults = run.summary().tests().size();
-        boolean swept = false;
+        boolean completed = false;
         try {
             OutcomeTable<Sweep> table = sweep(exhaustive, share);
-            swept = !run.context().stop().requested();
+            completed = !run.context().stop().requested();
             run.runner().coverage().or(table.tested().results().coverage());
             new SweptTest(run, built, debugger, triage, table).addToSummary(runnable.statements());
         } finally {
-            triage.report(swept);
+            triage.report(completed);
         }
         annotateNewBug(earlierResults);
         run.findFixed(triage.ofBase());
     }
 
-    /** Adds the kernel log and the trace to the result of this test's new bug, which follows some earlier results. */
+    /**
+     * If the test has found a new bug, adds the kernel log to its result.
+     *
+     * @param earlierResults how many results the summary had before this test
+     */
     private void annotateNewBug(int earlierResults) {
         Bug bug = triage.newBug();
         if (bug == null || triage.withholdsAny() || run.context().stop().requested()) {
@@ -137,11 +151,12 @@ final class LitmusRun {
         }
     }
 
+    /** Sweeps the kernel under test, and then the base unless a failure has ended the test. */
     private OutcomeTable<Sweep> sweep(boolean exhaustive, double share) {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
-        try (Engine engine = engine(run.target().vm(), run.runner(), baseVm, base)) {
-            Sweep tested = new Sweep(run.runner(), run.features(), engine, new Watcher(false), /* checksLeaks= */ true);
+        try (Engine engine = openEngine(run.target().vm(), run.runner(), baseVm, base)) {
+            Sweep tested = new Sweep(run.runner(), run.features(), engine, new Watcher(/* watchesBase= */ false), /* checksLeaks= */ true);
             OverallProgress.stage(run.context(), base == null ? share : share / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
@@ -155,10 +170,11 @@ final class LitmusRun {
 
     /** Runs the test on the base, and confirms its differences from the {@code tested} kernel. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
-        try (Engine engine = cached(vm, engine(vm, base, null, null))) {
-            Sweep unpatched = new Sweep(base, run.features(), engine, new Watcher(true), /* checksLeaks= */ false);
+        try (Engine engine = withDiskCache(vm, openEngine(vm, base, null, null))) {
+            Sweep unpatched = new Sweep(base, run.features(), engine, new Watcher(/* watchesBase= */ true), /* checksLeaks= */ false);
             unpatched.run(test.cases(), exhaustive);
             if (!exhaustive) {
+                // Each sweep was only a sample, so each looks for the outcomes that only the other has seen.
                 unpatched.lookFor(tested);
                 tested.lookFor(unpatched);
             }
@@ -170,17 +186,18 @@ final class LitmusRun {
     }
 
     /**
-     * Keeps the base's results on disk. An author runs a test again after each change of the patch, and the base stays
-     * the same.
+     * Wraps an engine so that the base's results are kept on disk. An author runs a test again after each change of the
+     * patch, and the base stays the same.
      */
-    private Engine cached(VmConfig base, Engine engine) {
+    private Engine withDiskCache(VmConfig base, Engine engine) {
         Patch oldCode = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
         Campaign campaign = new Campaign(base, null, run.features(), oldCode);
         Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::problem);
         return new Journal(store, engine, run.context().stop());
     }
 
-    private Engine engine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
+    /** Returns an engine that runs jobs in the guests of {@code runner}, which are released for that. */
+    private Engine openEngine(VmConfig vm, Runner runner, @Nullable VmConfig baseVm, @Nullable Runner base) {
         run.releaseVms();
         Campaign campaign = new Campaign(vm, baseVm, run.features(), Patch.NONE);
         Kernels kernels = new Kernels(run.features(), Patch.NONE, runner.image(), base == null ? null : base.image());

@@ -4,28 +4,32 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
 
 /**
- * One measure of progress for all stages of a run on a kernel, which never goes backwards. Which stages will run is not
- * known in advance, so each gets a share of what is left.
+ * Combines the progress of all stages of a run into one percentage, which never goes backwards.
+ *
+ * <p>Which stages will run is not known in advance. So each one calls {@link #stage} to claim a share of what is left.
+ * For example, a stage that claims 0.5 when the run is at 40 % moves the bar from 40 % to 70 % as it reports its own
+ * progress.
  */
 public final class OverallProgress implements Progress {
+    /** The total against which the position is passed on to the display. */
     private static final long SCALE = 10_000;
 
-    private final Progress shown;
+    private final Progress display;
 
     /** How far the run is, from 0 to 1. */
     private double position;
 
     /** The position at which the present stage began. */
-    private double from;
+    private double stageStart;
 
     /** The part of the run that the present stage takes. */
-    private double length;
+    private double stageLength;
 
-    OverallProgress(Progress shown) {
-        this.shown = shown;
+    OverallProgress(Progress display) {
+        this.display = display;
     }
 
-    /** The same context, with its progress measured this way. */
+    /** Returns the context with an overall measure of progress, unless it has one already. */
     public static RunContext in(RunContext context) {
         return context.progress() instanceof OverallProgress
                 ? context
@@ -33,43 +37,45 @@ public final class OverallProgress implements Progress {
     }
 
     /**
-     * The progress of a search that was not planned. It has a name and a measure of its own, since the run's is used
-     * up.
+     * Returns the progress for a further search. Its activities are prefixed with {@code name}, and its percentage
+     * starts again at 0, since the first search has used up the bar.
      */
     public static Progress further(RunContext context, String name) {
-        return new OverallProgress(new Named(shownIn(context), name));
+        return new OverallProgress(new Named(displayOf(context), name));
     }
 
-    private record Named(Progress shown, String name) implements Progress {
+    /** Puts a name before each activity. */
+    private record Named(Progress display, String name) implements Progress {
         @Override
         public void at(String activity, long done, long total) {
-            shown.at(name + ", " + activity, done, total);
+            display.at(name + ", " + activity, done, total);
         }
 
         @Override
         public void line(String text) {
-            shown.line(text);
+            display.line(text);
         }
     }
 
     /** The progress of work whose length is not known. It shows no percentage. */
     public static Progress unmeasured(RunContext context, String name) {
-        Progress shown = shownIn(context);
-        return (activity, done, total) -> shown.at(name + ", " + activity, 0, 0);
+        Progress display = displayOf(context);
+        return (activity, done, total) -> display.at(name + ", " + activity, 0, 0);
     }
 
-    private static Progress shownIn(RunContext context) {
-        return context.progress() instanceof OverallProgress overall ? overall.shown : context.progress();
+    /** The display behind a context's progress, without any overall measure in between. */
+    private static Progress displayOf(RunContext context) {
+        return context.progress() instanceof OverallProgress overall ? overall.display : context.progress();
     }
 
     @Override
     public void line(String text) {
-        shown.line(text);
+        display.line(text);
     }
 
     @Override
     public void decided(String verdict) {
-        shown.decided(verdict);
+        display.decided(verdict);
     }
 
     /** Begins a stage that takes about this share of the remaining time. */
@@ -80,14 +86,15 @@ public final class OverallProgress implements Progress {
     }
 
     synchronized void stage(double share) {
-        from = position;
-        length = share * (1 - position);
+        stageStart = position;
+        stageLength = share * (1 - position);
     }
 
     @Override
     public synchronized void at(String activity, long done, long total) {
-        position = Math.max(position, from + (total == 0 ? 0 : length * Math.min(done, total) / total));
-        // Work of unknown length may be the run's last, as after a failure, so any percentage could be far off.
-        shown.at(activity, (long) (SCALE * position), total > 1 ? SCALE : 0);
+        double advance = total == 0 ? 0 : stageLength * Math.min(done, total) / total;
+        position = Math.max(position, stageStart + advance);
+        // A total of 0 hides the percentage. It could be far off during work of unknown length, which may be the last.
+        display.at(activity, (long) (SCALE * position), total > 1 ? SCALE : 0);
     }
 }

@@ -17,17 +17,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Adds to the failure of a race the kernel stack at which its threads switch. A delay alone means nothing to a reader.
+ * Explains the failure of a race by the kernel stack at which one call was preempted for the other. The counterexample
+ * gives that point only as a delay in instructions, which means nothing to a reader.
  */
 final class RaceStacks {
     /**
-     * Each race costs a run, and a program that was not shrunk may have many. The last ones are nearest to the failure.
+     * How many races of a program get a stack, since each costs a run. The last ones are taken, which are nearest to
+     * the failure.
      */
     private static final int MAX_RACES = 3;
 
     private RaceStacks() {}
 
-    /** Returns a new bug with the stacks in its failure, and any other bug as it is. */
+    /**
+     * If the bug is new and its program has races, returns it with their stacks. Any other bug is returned unchanged.
+     */
     static Bug addTo(Bug bug, Runner runner, Stop stop) {
         Finding finding = bug.finding();
         List<Integer> races = firstCalls(finding.program());
@@ -59,7 +63,7 @@ final class RaceStacks {
                 bug.attempts());
     }
 
-    /** The first calls of a program's last races, counted from 1. */
+    /** The numbers (from 1) of the calls that begin the program's last races. Each races with the call after it. */
     private static List<Integer> firstCalls(Program program) {
         List<Integer> numbers = new ArrayList<>();
         for (int i = 0; i < program.calls().size(); i++) {

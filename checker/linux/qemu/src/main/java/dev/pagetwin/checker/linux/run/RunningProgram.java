@@ -34,7 +34,10 @@ final class RunningProgram {
         return output.toString();
     }
 
-    /** The watcher of the run with a start time, which is counted from 0. */
+    /**
+     * Returns the watcher of one run. A program runs several times, with different start times that vary its timing.
+     * {@code start} numbers those runs from 0.
+     */
     ProgramMonitor.Watcher at(int start) {
         long began = nanoTime.getAsLong();
         return new ProgramMonitor.Watcher() {

@@ -40,7 +40,10 @@ public record SearchSettings(
         return engine(campaign, kernels, 0, context);
     }
 
-    /** Such an engine, which in this process uses one thread for its first {@code stepsAlone} steps. */
+    /**
+     * Returns an engine like the method above. In this process, it uses a single thread for its first
+     * {@code stepsAlone} steps.
+     */
     Engine engine(Campaign campaign, Kernels kernels, long stepsAlone, RunContext context) {
         Cluster remote = cluster;
         int threads = threads(context);

@@ -14,12 +14,16 @@ import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Compiles the selftests that a series adds or changes. */
+/**
+ * Compiles the kernel selftests (in {@code tools/testing/selftests}) that a series adds or changes, so that a check can
+ * run them. A test that cannot run here is skipped with a note. A compile error counts against the series only if the
+ * series causes it.
+ */
 public final class Selftests {
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("/(x86|powerpc|riscv|s390|sparc|loongarch)\\w*/");
 
-    /** A library, a tool or a generated file that our build lacks. */
-    private static final Pattern OUR_LIMIT =
+    /** Matches a compile error about a library, tool or generated file that pagetwin's build lacks. */
+    private static final Pattern MISSING_DEPENDENCY =
             Pattern.compile("No such file|not found|cannot find|No rule to make|(?i)Error 127");
 
     private final Series series;
@@ -33,7 +37,9 @@ public final class Selftests {
         this.summary = summary;
     }
 
-    /** Whether the base has this selftest too. */
+    /**
+     * Whether a program is a selftest of the tree that exists without the series too. A new file has no earlier text.
+     */
     static boolean isInBase(UserProgram program, List<Series.FileChange> changes) {
         return program.tree() != null
                 && changes.stream()
@@ -82,8 +88,9 @@ public final class Selftests {
             programs.add(new CompiledProgram(program.name(), build.apply(series.patched(), program), inBase));
         } catch (BadInput error) {
             List<String> lines = error.lines();
-            boolean ourLimit = lines.stream().anyMatch(OUR_LIMIT.asPredicate());
-            if (!ourLimit && (!inBase || compilesInBase(program))) {
+            boolean lacksDependency = lines.stream().anyMatch(MISSING_DEPENDENCY.asPredicate());
+            boolean causedBySeries = !lacksDependency && (!inBase || compilesInBase(program));
+            if (causedBySeries) {
                 throw error;
             }
             // The compiler's output starts on the second line.

@@ -35,13 +35,24 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Collects the results of a litmus test after its sweeps, and makes the further runs that explain them.
+ * Turns the outcomes of a litmus test into test results, after {@link LitmusRun} has run all its cases. There is one
+ * result with the table of outcomes, one for each claim of the test that was not met (a claim says that an outcome must
+ * or must not occur), and one if the patch changes the outcomes. Some programs are run again, for their kernel log and
+ * for the source lines at which a race switches threads.
  *
- * @param built null for a kernel image
+ * <p>If any run may show a security bug of a released kernel, the report must not tell which case has it. The table
+ * then goes to a private file, and other details are left out.
+ *
+ * @param built the kernels of {@code --tree}; null for a kernel image
+ * @param triage holds the failures of the runs
+ * @param table the outcomes on the kernel under test, and on the kernel without the patch if there is one
  */
 record SweptTest(
         KernelRun run, UserTests.@Nullable Built built, Debugger debugger, Triage triage, OutcomeTable<Sweep> table) {
-    /** How many accesses on either side of a switch are searched for one in mm's own code. */
+    /** The source lines before and after a preemption, if neither is known. */
+    private static final List<String> UNKNOWN_LINES = List.of("", "");
+
+    /** How many memory accesses on either side of a preemption are searched for one in mm's own code. */
     private static final int ACCESSES_NEAR = 400;
 
     /** Adds the test's results. {@code skipped} says which cases have not run. */
@@ -52,30 +63,24 @@ record SweptTest(
         }
         report().addCaveats(summary);
         Bug bug = triage.newBug();
-        List<TestResult> claims = openClaims();
-        TestResult verdict = bug == null
-                ? LitmusVerdicts.judge(new Outcomes(
-                        table,
-                        claims,
-                        table.tested().results().runs(),
-                        triage.endedEarly(),
-                        LitmusEvidence.ModelLimits.NONE))
-                : verdictByBug(bug);
+        List<TestResult> claims = judgeUnmetClaims();
+        TestResult verdict = bug == null ? verdictByOutcomes(claims) : verdictByBug(bug);
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skipped)));
-        summary.show(
-                summary.showsTables() && !triage.withholdsAny() ? detailed.withOutcomes(table.forReports()) : detailed);
+        boolean attachesTable = summary.showsTables() && !triage.withholdsAny();
+        summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
         for (TestResult claim : claims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);
             }
         }
-        if (table.uncompared() < test().cases().size()) {
+        boolean anyCaseWasCompared = table.uncompared() < test().cases().size();
+        if (anyCaseWasCompared) {
             addComparison();
         }
     }
 
-    /** A broken claim is explained by a run, unless that could give a possible security bug away. */
-    private List<TestResult> openClaims() {
+    /** Returns a result for each unmet claim, with a run that breaks it unless that could reveal a security bug. */
+    private List<TestResult> judgeUnmetClaims() {
         boolean showsCases = !triage.withholdsAny();
         FailurePages pages = new FailurePages(run);
         List<TestResult> results = new ArrayList<>();
@@ -88,8 +93,8 @@ record SweptTest(
     }
 
     /**
-     * The choices of {@code any} run in a fixed order, so the number of runs would tell which has a possible security
-     * bug.
+     * Whether the numbers of runs must be left out. A line {@code any} in a test stands for every call, in a fixed
+     * order. So the number of runs before a possible security bug would tell which call has it.
      */
     private boolean hidesCounts() {
         return test().hasAny() && triage.withholdsAny();
@@ -104,11 +109,13 @@ record SweptTest(
         return table.test();
     }
 
+    /** The failed result of a test in which a run has met a new bug. */
     private TestResult verdictByBug(Bug bug) {
         String signature = run.failures().replayed(test().name(), bug).signature();
         return VerdictTable.judge(new BugInLitmusTest(test().name(), bug, signature));
     }
 
+    /** Reports whether the outcomes differ from those of the kernel without the patch. */
     private void addComparison() {
         UserTests.Built tree = built;
         boolean strict = tree != null && tree.kernels().noFunctionalChange();
@@ -124,11 +131,14 @@ record SweptTest(
         run.summary().compared(changes, strict);
     }
 
+    /**
+     * The lines below the test's verdict: the outcomes, what was tested, the races of a new bug, and the kernel log.
+     */
     private List<String> detail(@Nullable Bug bug, List<String> skipped) {
         List<String> lines = new ArrayList<>();
         if (triage.withholdsAny()) {
             lines.addAll(test().questionLines());
-            lines.addAll(withhold(table.lines()));
+            lines.addAll(writePrivately(table.lines()));
         } else {
             lines.addAll(run.summary().present(table));
             ClaimCheck.witnessesIn(table).forEach(witness -> lines.addAll(Wrap.words("  - ", witness)));
@@ -149,10 +159,10 @@ record SweptTest(
     }
 
     /**
-     * Writes the table to a private file. It names the calls and the cases that pass, and so the case with a possible
-     * security bug.
+     * Writes the table to a private file, and returns the lines that point to it. The table lists the cases that pass,
+     * and so reveals the one with a possible security bug.
      */
-    private List<String> withhold(List<String> tableLines) {
+    private List<String> writePrivately(List<String> tableLines) {
         String text = String.join("\n", tableLines) + "\n";
         Path file = run.target().privateDirectory().resolve("outcomes-" + Digest.of(text) + ".txt");
         if (tableLines.isEmpty() || !run.failures().write(file, text, /* withheld= */ true)) {
@@ -179,20 +189,24 @@ record SweptTest(
     }
 
     /**
-     * The source lines of a preempted call's last shared access before the switch, and of its first after it. Either
-     * may be unknown.
+     * For the racing call at {@code index}, returns two source lines: its last access to shared memory before it is
+     * preempted, and its first one afterwards. An unknown line is empty.
      */
     private List<String> accessesAroundSwitch(Program program, int index) {
         UserTests.Built tree = built;
         if (tree == null) {
-            return List.of("", "");
+            return UNKNOWN_LINES;
         }
         // The second thread must exist while the call runs alone too, since it changes which pages are free.
         Program threaded = new Program(program.setup(), Race.FIRST_RACE).then(program.calls());
         PreemptionPoints points = PreemptionPoints.of(run.runner(), threaded, index + Race.FIRST_RACE.size());
         int delay = program.calls().get(index).get(Arg.DELAY);
-        if (points == null || !points.complete() && points.accesses().higherKey(delay) == null) {
-            return List.of("", "");
+        if (points == null) {
+            return UNKNOWN_LINES;
+        }
+        // The accesses are keyed by the delay at which they happen. Their recording may have ended before this one.
+        if (!points.complete() && points.accesses().higherKey(delay) == null) {
+            return UNKNOWN_LINES;
         }
         List<Integer> before = new ArrayList<>();
         List<Integer> after = new ArrayList<>();
@@ -206,5 +220,11 @@ record SweptTest(
     private static String nearestInMm(Stacks stacks, List<Integer> accesses) {
         return stacks.firstInMm(
                 accesses.stream().distinct().limit(ACCESSES_NEAR).toList());
+    }
+
+    /** The result of a test whose runs have met no new bug. */
+    private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
+        return LitmusVerdicts.judge(new Outcomes(
+                table, unmetClaims, table.tested().results().runs(), triage.endedEarly(), LitmusEvidence.ModelLimits.NONE));
     }
 }

@@ -27,46 +27,76 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Watches a search: it takes each failure to the judge, saves it at once, shows the progress, and says when to end. */
+/**
+ * Handles the failures of a running search, and tells the {@link Scheduler} when to end it.
+ *
+ * <p>The scheduler passes each job's result to {@link #take}. Each failure in it is saved at once
+ * ({@link InterimFiles}), and goes to the judge, which repeats it, shrinks it, and tries it on the base (the kernel
+ * without the patch) to see whether it is new. At the end, {@link #report} adds the bugs to the run's summary. The
+ * search ends at an interrupt, when its budget is used up and {@link Extension} sees no reason for more, or with
+ * {@code --fail-fast} at the first new bug. {@link LitmusRun} calls {@link #judge} and {@link #report} directly,
+ * without a scheduler.
+ *
+ * <p>Work is counted in steps, each the cost of an average call. In a job's failure, {@code ours} are the failures of
+ * the kernel under test, and {@code theirs} is that of the base.
+ */
 final class Triage implements Scheduler.Listener {
+    /** The share of the remaining progress bar that an extension of the search takes. */
+    private static final double EXTENSION_PROGRESS = 0.5;
+
     private final KernelRun run;
     private final RunContext context;
     private final boolean failFast;
-    private final Predicate<BitSet> incomplete;
-    private final InterimFiles files;
+
+    /** Tells from the instructions that have run whether enough changed lines are left to extend the search. */
+    private final Predicate<BitSet> needsMoreCoverage;
+
+    private final InterimFiles interimFiles;
     private final Bugs bugs;
     private final TriageAllowance allowance;
-    private final Map<Finding, String> foundBy = new HashMap<>();
-    private final Map<Failure.Identity, Finding> ofBase = new LinkedHashMap<>();
-    private Extension extension = new Extension();
-    private LongSupplier reused = () -> 0;
-    private long lastReused;
-    private long start;
-    private boolean failed;
 
-    Triage(KernelRun run, boolean failFast, Predicate<BitSet> incomplete) {
+    /** The name of the strategy that found each bug. */
+    private final Map<Finding, String> foundBy = new HashMap<>();
+
+    /** The first of each kind of failure that only the base has shown. */
+    private final Map<Failure.Identity, Finding> baseFailures = new LinkedHashMap<>();
+
+    private Extension extension = new Extension();
+
+    /** Gives the number of steps whose results {@code --resume} has taken from disk so far. */
+    private LongSupplier reusedSteps = () -> 0;
+
+    /** The value of that number when the clock was last read. */
+    private long lastReusedSteps;
+
+    /** The {@code System.nanoTime} from which the time of {@code --for} is counted. */
+    private long startNanos;
+
+    /** Whether a bug has been found that fails the run. */
+    private boolean hasNewBug;
+
+    Triage(KernelRun run, boolean failFast, Predicate<BitSet> needsMoreCoverage) {
         this.run = run;
         this.context = run.context();
         this.failFast = failFast;
         this.allowance = new TriageAllowance(context.budget());
-        this.incomplete = incomplete;
-        this.files = new InterimFiles(run.failures());
-        this.bugs = new Bugs(run.judge(), files);
+        this.needsMoreCoverage = needsMoreCoverage;
+        this.interimFiles = new InterimFiles(run.failures());
+        this.bugs = new Bugs(run.judge(), interimFiles);
     }
 
     /**
-     * Runs the search, and reports its bugs even if QEMU fails.
+     * Runs the search to its end, and reports its bugs even if QEMU fails.
      *
-     * @return the differences from the base, or null if the search has {@link #endedEarly}: nobody then waits for the
-     *     rest
+     * @return the confirmed differences from the base, or null if the search has {@link #endedEarly}
      */
     @Nullable
     Comparison run(Corpus corpus, Scheduler scheduler, Engine engine, SearchBudget budget) {
-        // After an early failure the same search goes on, and so does its clock.
-        if (!failed) {
+        // If decidesWithin has found a failure, this continues that search, and its clock keeps running.
+        if (!hasNewBug) {
             begin(engine);
         }
-        boolean whole = false;
+        boolean completed = false;
         try {
             scheduler.run(engine, budget, this);
             context.progress().at("confirming differences", 0, 0);
@@ -74,13 +104,13 @@ final class Triage implements Scheduler.Listener {
             if (comparison != null) {
                 judge(Strategy.DIRECTED.toString(), comparison.failures());
             }
-            whole = true;
+            completed = true;
             // An interrupt leaves differences unconfirmed, which must not read as none.
             return context.stop().requested() ? null : comparison;
         } finally {
             // The lines that have run count even if QEMU fails.
             run.runner().coverage().or(corpus.total().coverage());
-            report(whole);
+            report(completed);
         }
     }
 
@@ -92,29 +122,34 @@ final class Triage implements Scheduler.Listener {
         begin(engine);
         try {
             scheduler.runUntil(steps, engine, this);
-            return failed || context.stop().requested();
+            return hasNewBug || context.stop().requested();
         } catch (RuntimeException e) {
             engine.close();
             run.runner().coverage().or(corpus.total().coverage());
-            report(false);
+            report(/* completed= */ false);
             throw e;
         }
     }
 
+    /** Starts the clock for a new search. */
     private void begin(Engine engine) {
         extension = new Extension();
-        reused = engine instanceof Journal journal ? journal::reused : () -> 0;
-        lastReused = 0;
-        start = System.nanoTime();
+        reusedSteps = engine instanceof Journal journal ? journal::reused : () -> 0;
+        lastReusedSteps = 0;
+        startNanos = System.nanoTime();
     }
 
-    /** Reports all bugs. Unless the work was {@code whole}, the files of unshrunk failures stay. */
-    void report(boolean whole) {
+    /**
+     * Adds all bugs to the run's summary, and deletes their temporary files.
+     *
+     * @param completed whether the search ended normally; otherwise the files of unshrunk failures stay
+     */
+    void report(boolean completed) {
         bugs.all()
                 .forEach(bug -> run.report(
                         RaceStacks.addTo(bug, run.runner(), context.stop()),
                         String.valueOf(foundBy.get(bug.finding()))));
-        files.end(whole).forEach(run.summary()::unshrunk);
+        interimFiles.end(completed).forEach(run.summary()::unshrunk);
     }
 
     /** The first bug that fails the run, or null. */
@@ -127,10 +162,11 @@ final class Triage implements Scheduler.Listener {
                 .orElse(null);
     }
 
+    /** Judges the failures of a job, and returns the steps to charge to the search's budget for that. */
     @Override
     public long take(Strategy strategy, JobResult result) {
         extension.add(result);
-        return allowance.charge(judge(strategy.toString(), result.failures()), failed);
+        return allowance.charge(judge(strategy.toString(), result.failures()), hasNewBug);
     }
 
     /** Judges the failures of a job, and returns the steps that this has cost. */
@@ -142,11 +178,11 @@ final class Triage implements Scheduler.Listener {
                 if (onBase != null) {
                     failsOnBase(onBase);
                 }
-            } else if (!endedEarly() && !isRepeat(failure)) {
+            } else if (!endedEarly() && !repeatsKnownBug(failure)) {
                 showJudging(failure.ours().get(0));
                 bugs.add(failure.earlier(), failure.program(), failure.ours());
                 bugs.all().forEach(bug -> foundBy.putIfAbsent(bug.finding(), strategy));
-                failed = newBug() != null;
+                hasNewBug = newBug() != null;
             }
         }
         run.judge().watch(activity -> {});
@@ -161,28 +197,34 @@ final class Triage implements Scheduler.Listener {
         run.judge().watch(activity -> context.progress().at(found + "; " + activity, 0, 0));
     }
 
-    /** A bug of a released kernel fails thousands of transitions, and the judge needs to see only the first. */
-    private boolean isRepeat(JobResult.Failed failure) {
+    /**
+     * Whether a failure is just another case of a known bug. A bug of a released kernel fails thousands of programs,
+     * and the judge needs to see only the first.
+     */
+    private boolean repeatsKnownBug(JobResult.Failed failure) {
         Finding ours = new Finding(failure.program(), failure.ours().get(0));
         Finding theirs = failure.theirs();
         boolean sameOnBase = theirs != null
                 && theirs.failure().sameAs(ours.failure())
                 && theirs.failure().call() == ours.failure().call()
                 && (theirs.failure().crashed() || !ours.failure().crashed());
-        // A known leak must not hide the next one in the list.
-        return (run.base() == null && failure.ours().size() == 1 || sameOnBase)
-                && bugs.all().stream()
-                        .anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
+        // If a program has several failures, a known first one (such as a leak) must not hide the others.
+        boolean soleFailureWithoutBase = run.base() == null && failure.ours().size() == 1;
+        if (!soleFailureWithoutBase && !sameOnBase) {
+            return false;
+        }
+        return bugs.all().stream().anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
     }
 
+    /** Records a failure that only the base has shown. The patch may have fixed it. */
     void failsOnBase(Finding finding) {
         run.judge().failsOnBase(finding);
-        ofBase.putIfAbsent(finding.failure().identity(), finding);
+        baseFailures.putIfAbsent(finding.failure().identity(), finding);
     }
 
     /** Failures of the base that the kernel under test has not shown on the same program; one for each title. */
     List<Finding> ofBase() {
-        return List.copyOf(ofBase.values());
+        return List.copyOf(baseFailures.values());
     }
 
     /** Whether a failure of either kernel may be a security bug of a released one. */
@@ -191,40 +233,45 @@ final class Triage implements Scheduler.Listener {
                 || ofBase().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 
+    /** Whether every bug found so far is a known one. */
     boolean allKnown() {
         return bugs.all().stream().allMatch(Bug::known);
     }
 
     /** Whether a failure or an interrupt has ended the search. */
     boolean endedEarly() {
-        return context.stop().requested() || failFast && failed;
+        return context.stop().requested() || (failFast && hasNewBug);
     }
 
+    /** Whether the search should stop now: it has ended early, or the time of {@code --for} is up. */
     @Override
     public boolean requested() {
         Duration time = context.budget().time();
-        return endedEarly() || time != null && elapsedMillis() >= time.toMillis();
+        return endedEarly() || (time != null && elapsedMillis() >= time.toMillis());
     }
 
-    /** The time of {@code --for} starts when the saved results are used up. */
+    /**
+     * The time spent so far. The clock restarts while {@code --resume} reuses saved results, so only new work counts.
+     */
     private long elapsedMillis() {
-        if (reused.getAsLong() > lastReused) {
-            lastReused = reused.getAsLong();
-            start = System.nanoTime();
+        if (reusedSteps.getAsLong() > lastReusedSteps) {
+            lastReusedSteps = reusedSteps.getAsLong();
+            startNanos = System.nanoTime();
         }
-        return Duration.ofNanos(System.nanoTime() - start).toMillis();
+        return Duration.ofNanos(System.nanoTime() - startNanos).toMillis();
     }
 
+    /** Whether to extend a search that has used up its default budget. */
     @Override
     public boolean wantsMore(Corpus corpus) {
         BitSet executed = (BitSet) corpus.total().coverage().clone();
         executed.or(run.runner().coverage());
         boolean unconfirmed = bugs.all().stream().anyMatch(bug -> !bug.known() && !bug.isNew());
-        String reason = extension.reason(corpus, unconfirmed, incomplete.test(executed));
-        if (failed || reason == null) {
+        String reason = extension.reason(corpus, unconfirmed, needsMoreCoverage.test(executed));
+        if (hasNewBug || reason == null) {
             return false;
         }
-        OverallProgress.stage(context, 0.5);
+        OverallProgress.stage(context, EXTENSION_PROGRESS);
         run.summary().detail(Topic.BUDGET, "raised, for " + reason);
         return true;
     }
@@ -232,8 +279,11 @@ final class Triage implements Scheduler.Listener {
     @Override
     public void progress(long spent, long budget) {
         Duration time = context.budget().time();
-        String activity = "searching, " + Phrases.count(spent, "step") + (failed ? ", a failure is saved" : "");
-        context.progress()
-                .at(activity, time == null ? spent : elapsedMillis(), time == null ? budget : time.toMillis());
+        String activity = "searching, " + Phrases.count(spent, "step") + (hasNewBug ? ", a failure is saved" : "");
+        if (time == null) {
+            context.progress().at(activity, spent, budget);
+        } else {
+            context.progress().at(activity, elapsedMillis(), time.toMillis());
+        }
     }
 }

@@ -4,21 +4,25 @@ import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 
 /**
- * Steps for the work on failures, on top of a default budget. Shrinking one bug of the base can cost as much as a whole
- * search, and a patch must not pass on what little is left.
+ * An extra budget for confirming and shrinking failures, on top of a search's default budget. Shrinking one old bug of
+ * the unpatched kernel can cost as much as a whole search. If the search paid for that, a patch could pass after very
+ * few tests. Both budgets are counted in steps, each the work of an average call.
  */
 final class TriageAllowance {
-    private long left;
+    private long stepsLeft;
 
-    /** There is none with {@code --steps}, which bounds all work. */
+    /** The allowance is zero with {@code --steps}, which bounds all work. */
     TriageAllowance(Budget budget) {
-        left = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
+        stepsLeft = budget.steps() == null ? SearchBudget.FOR_PATCH.extended() : 0;
     }
 
-    /** Returns the part of these steps that the search has to pay. Once the run has failed, it pays all. */
+    /**
+     * Pays for {@code steps} as far as the allowance lasts, and returns the rest, which the search has to pay. Once the
+     * run has failed, the search pays all.
+     */
     long charge(long steps, boolean runHasFailed) {
-        long covered = runHasFailed ? 0 : Math.min(left, steps);
-        left -= covered;
+        long covered = runHasFailed ? 0 : Math.min(stepsLeft, steps);
+        stepsLeft -= covered;
         return steps - covered;
     }
 }

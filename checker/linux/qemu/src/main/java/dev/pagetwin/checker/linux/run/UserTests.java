@@ -22,9 +22,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The files of {@code run} and of {@code check --run}.
+ * The user's own tests, as given to {@code linux run} or {@code linux check --run}. They are litmus tests (short lists
+ * of system calls, run by {@link LitmusRun}) and programs in C. They are first {@link #read}, so that mistakes show
+ * before anything is built, then compiled, and then run on a booted kernel.
  *
  * @param exhaustive whether {@code delay=*} preempts at every instruction
+ * @param programs the programs as the user has named them
  * @param compiled the programs, once they are ready to run
  */
 public record UserTests(
@@ -38,10 +41,10 @@ public record UserTests(
     private static final double SHARE_BEFORE_SEARCH = 0.2;
 
     /**
-     * The build of a kernel from {@code --tree}.
+     * What the tests can use if the kernel was built from {@code --tree}.
      *
-     * @param coverage null without a series
-     * @param ranOnBase receives the instructions that programs run on the base
+     * @param coverage maps the changed lines to instructions; null without a series
+     * @param ranOnBase receives the instructions that programs run on the kernel without the series
      */
     public record Built(BuiltTree kernels, @Nullable PatchCoverage coverage, BitSet ranOnBase) {}
 
@@ -109,7 +112,8 @@ public record UserTests(
     public void run(KernelRun run, @Nullable Built built, double share) {
         Debugger debugger = new Debugger(run, DebugRequest.NONE, built == null ? null : built.kernels());
         for (int i = 0; i < litmus.size() && !run.context().stop().requested(); i++) {
-            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / (litmus.size() - i));
+            int testsLeft = litmus.size() - i;
+            new LitmusRun(run, built, debugger, litmus.get(i)).run(exhaustive, share / testsLeft);
         }
         if (built != null && !compiled.isEmpty()) {
             ProgramReport.addressSpaceLimit(
@@ -122,8 +126,10 @@ public record UserTests(
         }
     }
 
-    /** Runs these tests, and then a search unless {@code --fail-fast} has its failure. */
-    public void before(KernelRun run, @Nullable Built built, Runnable search) {
+    /**
+     * Runs these tests, and then {@code search}. With {@code --fail-fast}, the search is skipped if a test has failed.
+     */
+    public void runThenSearch(KernelRun run, @Nullable Built built, Runnable search) {
         run(run, built, SHARE_BEFORE_SEARCH);
         if (run.target().failFast() && run.summary().tests().stream().anyMatch(run.context()::fails)) {
             run.summary().line(Topic.SKIPPED, "the search, because of --fail-fast");

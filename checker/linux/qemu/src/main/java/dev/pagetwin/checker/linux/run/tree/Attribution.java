@@ -24,19 +24,40 @@ import java.util.Map;
 import java.util.function.BiFunction;
 
 /**
- * Traces failures and behaviour changes to their patches. The searches only add questions. The answers take kernel
- * builds, so they wait until the verdict is printed, and each build and boot serves all questions.
+ * Finds the patch of a series that causes each failure and each behaviour change, by bisection. (A behaviour change is
+ * a difference from the unpatched kernel that the specification allows.)
+ *
+ * <ol>
+ *   <li>During the searches, {@link Blame} and {@link ChangeBlame} register a {@link Question} for each test result to
+ *       explain.
+ *   <li>Bisection needs further kernel builds, so it waits until the verdict is known. Then {@link #answer} builds and
+ *       boots kernels from the middle of the series. Each such kernel is tested for all questions that it can help
+ *       with.
+ *   <li>The culprit of each question is added to its test result.
+ * </ol>
+ *
+ * <p>A "version" is the kernel with the first N patches of the series applied, and is given as N.
  */
 final class Attribution {
-    /** The builds for results that pass. A few more would cost as much as the whole search. */
+    /**
+     * A result that does not fail the run, such as a behaviour change, gets a kernel build only while fewer than this
+     * many have been made. A few more would cost as much as the whole search.
+     */
     private static final int BUILDS_FOR_CHANGES = 1;
 
     private final RunContext context;
     private final Map<Key, Question> questionsByTest = new HashMap<>();
+
+    /** The lines about the bisection, for the complete report. */
     private final List<KernelReport.Note> notes = new ArrayList<>();
+
+    /** The number of kernels that bisection has built so far. */
     private int builds;
 
-    /** A name alone is ambiguous: all failures of a replayed file have it, also the known and the private ones. */
+    /**
+     * Identifies a test result. The name alone would be ambiguous, since all failures of a replayed file are named
+     * after that file.
+     */
     private record Key(String test, String message) {
         static Key of(TestResult result) {
             return new Key(result.name(), result.message());
@@ -44,10 +65,12 @@ final class Attribution {
     }
 
     /**
-     * Asks which patch causes a result.
+     * The question which patch causes one test result.
      *
-     * @param session has the config with which the symptom shows
-     * @param explain adds the answer to the result
+     * @param session the session that found the result; its kernel config is the one in which the symptom shows
+     * @param symptom tests whether a kernel shows the result
+     * @param bisection the patches that are still suspected
+     * @param explain adds the culprit to the test result
      */
     record Question(
             Session session,
@@ -63,13 +86,14 @@ final class Attribution {
         this.context = context;
     }
 
+    /** Registers a question about the result with this name and message, unless that result has one already. */
     void ask(String test, String message, Question question) {
         questionsByTest.putIfAbsent(new Key(test, message), question);
     }
 
     /**
-     * Returns the report with the answers. An interrupt or a failed build makes those less precise, and leaves the
-     * verdict.
+     * Bisects for each question, failures first, and returns the report with the culprits added. An interrupt or a
+     * failed build makes the answers less precise, but never changes the verdict.
      */
     KernelReport answer(KernelReport report) {
         List<Question> failures = new ArrayList<>();
@@ -81,31 +105,36 @@ final class Attribution {
                 group.add(question);
             }
         }
-        List<Question> asked = new ArrayList<>(failures);
-        asked.addAll(changes);
-        for (Question question : asked) {
+        List<Question> questions = new ArrayList<>(failures);
+        questions.addAll(changes);
+        for (Question question : questions) {
             while (deservesBuild(question, failures.contains(question))) {
                 if (builds == 0) {
+                    // Show the verdict before the first build, which keeps the user waiting.
                     context.progress().decided(report.listed().lastLine());
                 }
-                testNextVersion(question, asked);
+                testNextVersion(question, questions);
             }
         }
-        return report.explained(this::explain, notes);
+        return report.explained(this::withCulprit, notes);
     }
 
-    private boolean deservesBuild(Question question, boolean fails) {
+    /** Whether to build another kernel for a question. Only the bisection of a failure is always completed. */
+    private boolean deservesBuild(Question question, boolean isFailure) {
         Bisection bisection = question.bisection();
         if (context.stop().requested() || bisection.next().isEmpty()) {
             return false;
         }
-        return fails || builds < BUILDS_FOR_CHANGES && bisection.suspects().size() != 1;
+        boolean hasSingleSuspect = bisection.suspects().size() == 1;
+        return isFailure || (builds < BUILDS_FOR_CHANGES && !hasSingleSuspect);
     }
 
-    /** Builds the version that one question needs, and tests it for all that can use it. */
-    private void testNextVersion(Question leading, List<Question> asked) {
+    /**
+     * Builds the version that the {@code leading} question needs next, and tests it for all questions that can use it.
+     */
+    private void testNextVersion(Question leading, List<Question> questions) {
         int version = leading.bisection().next().orElseThrow();
-        List<Question> sharing = asked.stream()
+        List<Question> servedQuestions = questions.stream()
                 .filter(question -> question.target().equals(leading.target())
                         && question.bisection().canUse(version))
                 .toList();
@@ -119,26 +148,28 @@ final class Attribution {
             Build build =
                     builder.build(series, series.patches().get(version - 1).after());
             progress.at("testing", 0, 0);
-            for (Question question : sharing) {
-                test(question, version, guests.runner(question.session().vm(build)));
+            for (Question question : servedQuestions) {
+                testVersion(question, version, guests.runner(question.session().vm(build)));
             }
         } catch (BadInput | Unsupported e) {
-            sharing.forEach(question -> skip(question, version, e));
+            servedQuestions.forEach(question -> skipVersion(question, version, e));
         }
     }
 
-    private void test(Question question, int version, Runner kernel) {
+    /** Tests whether one version shows the symptom of a question, and tells the bisection. */
+    private void testVersion(Question question, int version, Runner kernel) {
         try (kernel) {
             if (!context.stop().requested()) {
                 Mark mark = question.symptom().on(kernel);
                 question.bisection().mark(version, mark);
             }
         } catch (Runner.Crash | GuestException | BadInput e) {
-            skip(question, version, e);
+            skipVersion(question, version, e);
         }
     }
 
-    private void skip(Question question, int version, RuntimeException cause) {
+    /** Marks a version as untestable, like {@code git bisect skip}, and notes the reason. */
+    private void skipVersion(Question question, int version, RuntimeException cause) {
         // Ctrl-C makes any build fail, which says nothing about the patch.
         if (!context.stop().requested()) {
             question.bisection().mark(version, Mark.UNTESTABLE);
@@ -149,7 +180,8 @@ final class Attribution {
         }
     }
 
-    private TestResult explain(TestResult test) {
+    /** Returns a result with its culprit, or unchanged if there is no question about it. */
+    private TestResult withCulprit(TestResult test) {
         Question question = questionsByTest.get(Key.of(test));
         return question == null
                 ? test

@@ -20,11 +20,18 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The kernel without the series, booted. Its changed code is the lines that the series deletes or rewrites. */
+/**
+ * The base of a series, which is the kernel without its patches, booted under QEMU.
+ *
+ * <p>The base has two uses. A failure is blamed on the series only if the base does not have it. And only the base can
+ * run the lines that the series deletes or rewrites, so its guest records coverage of those lines.
+ */
 final class BaseKernel {
     private final VmConfig vm;
     private final Runner runner;
     private final DeletedLines deletedLines;
+
+    /** The requests that the executor (the test program in the guest) could not complete at boot. */
     private final List<ExecutorError> bootErrors;
 
     /** The base's features, or null until it is probed. */
@@ -44,18 +51,20 @@ final class BaseKernel {
         if (build == null) {
             return null;
         }
+        // The lines that the reversed series adds are those that the series deletes.
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
-        BitSet oldCode = reversed.added();
-        oldCode.or(reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
-        VmConfig vm = session.vm(build).withChangedCode(oldCode);
+        BitSet deletedCode = reversed.added();
+        deletedCode.or(reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
+        VmConfig vm = session.vm(build).withChangedCode(deletedCode);
         session.context().progress().at("booting the base", 0, 0);
         Runner runner = guests.runner(vm);
         try {
+            // The base may reject a --set, for example of a knob that the series adds. It then runs without it.
             Map<Setting, String> refused = vm.refusedSettings(runner.vm());
             refused.forEach((setting, error) ->
                     session.summary().line(Topic.BASE, "runs without --set " + setting + ": " + error));
             if (!refused.isEmpty()) {
-                // A failure must come from the same VM in every runner.
+                // Drop them from the config, so that every runner of the base boots the same guest.
                 vm = vm.withSettings(vm.settings().stream()
                         .filter(setting -> !refused.containsKey(setting))
                         .toList());
@@ -85,8 +94,8 @@ final class BaseKernel {
     }
 
     /**
-     * The features of the base. If it cannot be probed, the run is INCONCLUSIVE, and those of the patched kernel stand
-     * in.
+     * Returns the features of the base, which are probed at the first call. If the probes crash, the run becomes
+     * INCONCLUSIVE, and the features of the patched kernel are returned instead.
      */
     Capabilities features(Capabilities patched, KernelSummary summary) {
         Capabilities probed = features;
@@ -99,7 +108,7 @@ final class BaseKernel {
 
     private Capabilities probe(Capabilities patched, KernelSummary summary) {
         runner.close();
-        // A runner of its own, since a deleted line that only a probe has run is not tested.
+        // Use a separate runner, so that deleted lines which only a probe runs do not count as covered.
         try (Runner prober = new Runner(runner.image())) {
             return FeatureProbe.features(prober);
         } catch (GuestException | Runner.Crash e) {

@@ -34,27 +34,43 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ties the new failures of one session to the series: each gets its first failing patch, a changed line, and a report
- * to mail.
+ * Adds to each new failure of a {@link Session} what the author of the series needs to know: the changed line to look
+ * at, the first failing patch, and a report with a C reproducer that can be mailed.
+ *
+ * <p>The work has two parts. All that needs the session's guests is done here, while they are still booted: finding the
+ * changed code that the failing program runs, reading its pages, and testing the reproducer. Finding the patch needs
+ * further kernel builds, so this class only registers a question with {@link Attribution}, which bisects after the
+ * verdict and then lets {@link PatchReport} write the report.
+ *
+ * <p>"The base" is the kernel without the series.
  */
 final class Blame {
     private final KernelPair pair;
     private final Session session;
     private final PatchReport report;
+
+    /** The changed lines, and which of them the whole session has run. */
     private final CoverageReport coverage;
 
-    /** The titles that were bisected. A replay of many files may fail with one title many times. */
-    private final Set<String> bisected = new HashSet<>();
+    /**
+     * The titles of the failures that are to be bisected. A replay of many files may show the same failure many times.
+     */
+    private final Set<String> bisectedTitles = new HashSet<>();
 
-    /** @param ran the instructions that the session has run */
-    Blame(KernelPair pair, BitSet ran) {
+    /** {@code executed} holds the instructions that the patched kernel has run in the session. */
+    Blame(KernelPair pair, BitSet executed) {
         this.pair = pair;
         this.session = pair.session();
         this.report = new PatchReport(session.series(), session.context());
-        this.coverage = pair.coverage().lines(ran);
+        this.coverage = pair.coverage().lines(executed);
     }
 
-    /** Returns all results of the session. {@code run} is null if the patched kernel has not booted. */
+    /**
+     * Returns all results of the session, with the failures explained. The list starts with the features in which the
+     * two kernels differ.
+     *
+     * @param run null if the patched kernel has not booted
+     */
     List<TestResult> explain(@Nullable KernelRun run) {
         List<TestResult> results = new ArrayList<>();
         if (run != null) {
@@ -67,23 +83,25 @@ final class Blame {
             }
         }
         for (TestResult test : session.summary().tests()) {
-            results.add(explain(session.kernels().withLines(test), run));
+            results.add(explainResult(session.kernels().withLines(test), run));
         }
         return results;
     }
 
+    /** Explains a feature that only one of the kernels has, unless the user's baseline accepts that. */
     private TestResult explainFeature(TestResult difference, Capabilities patched) {
         if (!session.context().fails(difference) && !difference.isInconclusive()) {
             return difference;
         }
-        return ask(
-                located(difference),
+        return bisectLater(
+                withChangedLine(difference),
                 Symptom.ofFeature(difference, pair.baseFeatures(patched)),
                 Hint.NONE,
                 report::explainBoot);
     }
 
-    private TestResult explain(TestResult test, @Nullable KernelRun run) {
+    /** Explains one result of the session if it fails the run, and otherwise returns it unchanged. */
+    private TestResult explainResult(TestResult test, @Nullable KernelRun run) {
         if (!session.context().fails(test)) {
             return test;
         }
@@ -92,42 +110,37 @@ final class Blame {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
         if (run == null) {
-            return ask(located(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
+            return bisectLater(withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {
-            return located(test);
+            return withChangedLine(test);
         }
-        boolean firstOfItsTitle = bisected.add(finding.failure().title());
+        boolean firstOfItsTitle = bisectedTitles.add(finding.failure().title());
         return firstOfItsTitle || test.counterexample() != null
                 ? explainProgram(test, finding, run, base)
-                : located(test);
+                : withChangedLine(test);
     }
 
+    /** Collects the evidence on a failing test program, and registers it for bisection. */
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
         BuiltSeries kernels = session.kernels();
-        Failure failure = finding.failure();
-        Failure located = failure.withDetail(kernels.stacks().withLines(failure.detail()))
-                .withRaceStacks(kernels.stacks()
-                        .withLines(String.join("\n", failure.raceStacks()))
-                        .lines()
-                        .toList());
-        Finding withLines = new Finding(finding.earlier(), finding.program(), located);
         Path file = test.counterexample();
-        KernelCex cex = run.failures().cex(withLines, file == null ? Path.of(test.name()) : file);
+        KernelCex cex = run.failures().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
         ProgramBuilder builder = new ProgramBuilder(
                 kernels.target().setup(), null, Overlay.NONE, session.context().progress());
         Reproducers reproducers = new Reproducers(
                 builder,
                 Directories.parent(base.vm().initramfs()),
                 session.context().stop());
-        CoverageReport inLast = changedCodeOf(finding::coverageOn, base);
-        CoverageReport inEarlier = changedCodeOf(finding::earlierCoverageOn, base);
-        // A failure that no changed code precedes in its own program was prepared by an earlier one.
+        CoverageReport inLastProgram = changedCodeOf(finding::coverageOn, base);
+        CoverageReport inEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
+        // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then
+        // one of those has caused the damage.
         boolean blamesEarlier =
-                !finding.earlier().isEmpty() && inLast.functionsThatRan().isEmpty();
+                !finding.earlier().isEmpty() && inLastProgram.functionsThatRan().isEmpty();
         PatchReport.CodeThatRan ran =
-                new PatchReport.CodeThatRan(inEarlier, inLast, blamesEarlier ? inEarlier : inLast);
+                new PatchReport.CodeThatRan(inEarlierPrograms, inLastProgram, blamesEarlier ? inEarlierPrograms : inLastProgram);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are gone when the patch is known.
@@ -135,15 +148,18 @@ final class Blame {
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
                 blamesEarlier ? "in an earlier program" : "in this program");
-        return ask(
+        return bisectLater(
                 withPage,
                 Symptom.ofFailure(finding),
                 hint,
                 (result, culprit) -> report.explain(result, cex, pages, reproducer, ran, culprit));
     }
 
-    /** Returns the test as it is. {@link Attribution} explains it after the verdict. */
-    private TestResult ask(
+    /**
+     * Registers a test result for bisection, and returns it unchanged. {@link Attribution} applies {@code explain} to
+     * it after the verdict.
+     */
+    private TestResult bisectLater(
             TestResult test, Symptom symptom, Hint hint, BiFunction<TestResult, Culprit, TestResult> explain) {
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
@@ -151,7 +167,12 @@ final class Blame {
         return test;
     }
 
-    /** The changed lines that some programs run. Only the base can run a deleted one. */
+    /**
+     * Returns the changed lines that some programs run. The added lines are measured on the patched kernel, and the
+     * deleted lines on the base.
+     *
+     * @param programs runs the programs on a kernel, and returns the instructions that they executed
+     */
     private CoverageReport changedCodeOf(Function<Runner, BitSet> programs, BaseKernel base) {
         CoverageReport added = pair.coverage().lines(instructionsOf(programs, pair.patched()));
         return base.deletedLines().isEmpty()
@@ -159,6 +180,7 @@ final class Blame {
                 : base.deletedLines().addTo(added, instructionsOf(programs, base.runner()));
     }
 
+    /** Returns the instructions that the programs run on one kernel, or none if its guest fails. */
     private static BitSet instructionsOf(Function<Runner, BitSet> programs, Runner runner) {
         try {
             return programs.apply(runner);
@@ -167,11 +189,20 @@ final class Blame {
         }
     }
 
-    /** Points a failure at a changed line, unless it points at a test of the user's. */
-    private TestResult located(TestResult test) {
+    /** Gives a new failure the location of a changed line, unless it already points into a user's test file. */
+    private TestResult withChangedLine(TestResult test) {
         boolean inUsersTest = test.location() != null && test.counterexample() == null;
         return test.isNewFailure() && !inUsersTest
                 ? PatchReport.atLine(test, "Divergence", coverage, hunk -> true)
                 : test;
+    }
+
+    /** Adds source files and lines to the kernel stacks of a failure. */
+    private Finding withSourceLines(Finding finding) {
+        Failure failure = finding.failure();
+        String detail = session.kernels().stacks().withLines(failure.detail());
+        String raceStacks = session.kernels().stacks().withLines(String.join("\n", failure.raceStacks()));
+        Failure symbolized = failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
+        return new Finding(finding.earlier(), finding.program(), symbolized);
     }
 }

@@ -6,8 +6,13 @@ import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.Set;
 
 /**
- * Divides the budget among the searches of one check. By default each further search comes on top of the first. With
- * {@code --steps} they all share that number, and the share of a search that is not needed stays unused.
+ * Divides the user's budget among the searches of one check. A budget is counted in steps, where one step is the work
+ * of an average system call.
+ *
+ * <p>Besides the first search, a check may search for deleted lines that have not run ({@link CoverageStage}), and on
+ * kernels with lockdep ({@link LockdepStage}). By default each of these gets its own budget on top of the first. With
+ * {@code --steps} they share that number by the weights of {@link Purpose}, and the share of a search that turns out
+ * not to be needed stays unused.
  *
  * @param given the user's budget
  * @param planned the kinds of search that the series may need
@@ -16,7 +21,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
     /** The default steps of a further search that follows known paths. */
     private static final long SHORT_SEARCH = SearchBudget.FOR_PATCH.steps() / 4;
 
-    /** The purpose of a search, with its weight in {@code --steps}. */
+    /** The purpose of a search, with its weight when {@code --steps} is divided. */
     enum Purpose {
         FIRST(2),
         DELETED_LINES(1),
@@ -29,6 +34,7 @@ record Budgets(Budget given, Set<Purpose> planned) {
         }
     }
 
+    /** The budget of the first search. */
     Budget first() {
         Long steps = given.steps();
         return steps == null ? given : new Budget(given.time(), share(steps, Purpose.FIRST, 1));
@@ -45,12 +51,18 @@ record Budgets(Budget given, Set<Purpose> planned) {
         return new Budget(null, steps == null ? SHORT_SEARCH : share(steps, purpose, searches));
     }
 
-    /** The first search asks for the base's index only after it has found nothing without. */
+    /**
+     * How the first search gets the base's index, which records the calls that reach each kernel function. Building it
+     * is slow, so that search first tries for a while without it.
+     */
     KernelSearch.Indexing firstIndex() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), totalBudget().beforeIndex());
     }
 
-    /** The budget of the base's index is the same for all searches and all series, so that they share one index. */
+    /**
+     * How a further search gets the base's index: at once. The budget for building it is the same in all searches and
+     * for all series, so that they find the same index in the cache.
+     */
     KernelSearch.Indexing index() {
         return new KernelSearch.Indexing(totalBudget().forIndex(), 0);
     }
@@ -60,8 +72,9 @@ record Budgets(Budget given, Set<Purpose> planned) {
         return steps == null ? SearchBudget.FOR_PATCH : SearchBudget.of(steps);
     }
 
+    /** The steps of one of {@code searches} equal searches that together have the weight of {@code purpose}. */
     private long share(long steps, Purpose purpose, int searches) {
-        int total = planned.stream().mapToInt(other -> other.weight).sum();
-        return Math.max(1, (long) ((double) steps * purpose.weight / total / searches));
+        int totalWeight = planned.stream().mapToInt(other -> other.weight).sum();
+        return Math.max(1, (long) ((double) steps * purpose.weight / totalWeight / searches));
     }
 }

@@ -31,9 +31,11 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernels at both ends of a series, and what the compiler has to say about it. That changes no verdict.
+ * The two kernels of a patch series, built: the base (without the patches) and the patched kernel. {@link #of} builds
+ * them, and reports new compiler warnings and patches in the middle that do not compile; neither changes the verdict.
+ * The record also maps changed lines to instructions, and configures the QEMU guest for each kernel.
  *
- * @param builder builds the versions between them
+ * @param builder builds the versions between the two, for bisection
  * @param base null if there is no patch, or the base does not build
  * @param stacks the symbolizer of the patched kernel
  * @param coverages the results of {@link #coverage} so far, since reading a line table takes seconds
@@ -47,9 +49,16 @@ record BuiltSeries(
         Stacks stacks,
         Map<Changes, PatchCoverage> coverages)
         implements BuiltTree {
+    /** The share of the remaining progress bar that the first kernel build takes. */
+    private static final double FIRST_BUILD_PROGRESS = 0.3;
+
+    /** The share of the remaining progress bar that the patched kernel takes after its base. */
+    private static final double SECOND_BUILD_PROGRESS = 0.2;
+
+    /** The memory of each NUMA node of the guest, with 4 KB pages and the default config. */
     private static final int NODE_MEGABYTES = 96;
 
-    /** The default config's image is far smaller. */
+    /** Each multiple of this size in the kernel image needs more guest memory. The default image is far smaller. */
     private static final long LARGE_IMAGE = 16 << 20;
 
     BuiltSeries(LinuxTarget target, Series series, KernelBuilder builder, @Nullable Build base, Build patched) {
@@ -63,7 +72,7 @@ record BuiltSeries(
                 new HashMap<>());
     }
 
-    /** A series, and the kernel that it leads to. */
+    /** The key of a cached coverage map: a series, and the kernel that has it applied. */
     record Changes(Series series, Build build) {}
 
     /**
@@ -74,25 +83,26 @@ record BuiltSeries(
      */
     static BuiltSeries of(
             LinuxTarget target, Series series, KernelBuilder builder, RunContext context, KernelSummary summary) {
-        OverallProgress.stage(context, 0.3);
+        OverallProgress.stage(context, FIRST_BUILD_PROGRESS);
         Build base = null;
         if (!series.patches().isEmpty()) {
             builder.compileChanged(series);
             try {
                 base = builder.build(series, series.base());
-                OverallProgress.stage(context, 0.2);
-            } catch (BadInput broken) {
+                OverallProgress.stage(context, SECOND_BUILD_PROGRESS);
+            } catch (BadInput baseError) {
                 summary.line(Topic.BASE, "does not build, so failures cannot be blamed on the series");
-                broken.lines().forEach(line -> summary.line(Topic.BASE, line));
+                baseError.lines().forEach(line -> summary.line(Topic.BASE, line));
                 summary.caveat("the base does not build");
                 summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
-                return reported(target, series, builder, null, repaired(builder, series, broken), summary);
+                return reportBuilds(target, series, builder, null, buildDespiteBrokenBase(builder, series, baseError), summary);
             }
         }
-        return reported(target, series, builder, base, builder.build(series, series.patched()), summary);
+        return reportBuilds(target, series, builder, base, builder.build(series, series.patched()), summary);
     }
 
-    private static BuiltSeries reported(
+    /** Adds the notes on the finished builds to the summary, and returns the kernels. */
+    private static BuiltSeries reportBuilds(
             LinuxTarget target,
             Series series,
             KernelBuilder builder,
@@ -100,7 +110,7 @@ record BuiltSeries(
             Build patched,
             KernelSummary summary) {
         if (base != null) {
-            builder.middlePatches(series, base, patched).forEach(patch -> report(patch, series, summary));
+            builder.middlePatches(series, base, patched).forEach(patch -> reportMiddlePatch(patch, series, summary));
             List<Warning> warnings = builder.newWarnings(series, base, patched);
             warnings.forEach(warning -> summary.line(Topic.WARNING, warning.text()));
             if (!warnings.isEmpty()) {
@@ -113,13 +123,15 @@ record BuiltSeries(
         }
         summary.detail(Topic.TOOLS, "kernel: " + target.setup().toolchain().version());
         LinuxTarget.Request request = target.request();
-        String config = Objects.toString(request.config(), "default")
-                + (request.debug() == DebugOptions.NONE
-                        ? ""
-                        : ", " + request.debug().label())
-                + (target.setup().toolchain().llvm() == null ? "" : ", built with clang");
-        summary.line(Topic.CONFIG, patched.notes().stream().reduce(config, (text, note) -> text + "; " + note));
-
+        StringBuilder config = new StringBuilder(Objects.toString(request.config(), "default"));
+        if (request.debug() != DebugOptions.NONE) {
+            config.append(", ").append(request.debug().label());
+        }
+        if (target.setup().toolchain().llvm() != null) {
+            config.append(", built with clang");
+        }
+        patched.notes().forEach(note -> config.append("; ").append(note));
+        summary.line(Topic.CONFIG, config.toString());
         return new BuiltSeries(target, series, builder, base, patched);
     }
 
@@ -165,12 +177,12 @@ record BuiltSeries(
         String config = Directories.text(build.config());
         Path modules = build.directory().resolve("no-modules");
         KernelImage image = new KernelImage(build.release(), build.release(), build.image(), modules);
-        int megabytes = megabytes(config, build.image().toFile().length());
+        int megabytes = nodeMegabytes(config, build.image().toFile().length());
         MemoryOptions memory = MemoryOptions.of(config).beside(megabytes);
-        // KASAN's quarantine keeps freed objects, which would count as leaked.
-        String slabs = hasSoftwareKasan(config) ? "slub_debug=- " : "";
+        // KASAN's quarantine keeps freed slab objects, which would count as leaked. So turn slab debugging off.
+        String slabParameter = hasSoftwareKasan(config) ? "slub_debug=- " : "";
         VmConfig vm = target.setup().vm(image, megabytes + memory.cmaMegabytes());
-        return vm.withParameters(slabs
+        return vm.withParameters(slabParameter
                         + memory.parameters(vm.megabytes())
                         + target.request().append())
                 .withLayout(build.layout())
@@ -182,18 +194,20 @@ record BuiltSeries(
         return config.contains("CONFIG_KASAN=y") && !MemoryOptions.of(config).hardwareKasan();
     }
 
-    /** The memory of each node. Larger pages, debugging and a large image each need more. */
-    private static int megabytes(String config, long imageBytes) {
-        int pages;
+    /** The memory of each NUMA node. Larger pages, debugging and a large image each need more. */
+    private static int nodeMegabytes(String config, long imageBytes) {
+        int unitsForPageSize;
         if (config.contains("CONFIG_ARM64_64K_PAGES=y")) {
-            pages = 4;
+            unitsForPageSize = 4;
         } else if (config.contains("CONFIG_ARM64_16K_PAGES=y")) {
-            pages = 2;
+            unitsForPageSize = 2;
         } else {
-            pages = 1;
+            unitsForPageSize = 1;
         }
         boolean debug = hasSoftwareKasan(config) || config.contains("CONFIG_LOCKDEP=y");
-        return NODE_MEGABYTES * (pages + (debug ? 2 : 0) + (int) (imageBytes / LARGE_IMAGE));
+        int unitsForDebugging = debug ? 2 : 0;
+        int unitsForImage = (int) (imageBytes / LARGE_IMAGE);
+        return NODE_MEGABYTES * (unitsForPageSize + unitsForDebugging + unitsForImage);
     }
 
     @Override
@@ -202,13 +216,14 @@ record BuiltSeries(
     }
 
     /**
-     * The files that broke the base are compiled first, so this fails within seconds unless the series repairs them.
+     * Builds the patched kernel although the base does not build, since the series may repair it. The files that broke
+     * the base are compiled first, so a second failure takes only seconds.
      */
-    private static Build repaired(KernelBuilder builder, Series series, BadInput broken) {
+    private static Build buildDespiteBrokenBase(KernelBuilder builder, Series series, BadInput baseError) {
         try {
             return builder.build(series, series.patched());
         } catch (CompileError e) {
-            if (!(broken instanceof CompileError base)) {
+            if (!(baseError instanceof CompileError base)) {
                 throw e;
             }
             throw new Unsupported("INCONCLUSIVE: the tree does not build without the series either\n"
@@ -217,7 +232,8 @@ record BuiltSeries(
         }
     }
 
-    private static void report(MiddlePatch patch, Series series, KernelSummary summary) {
+    /** Tells the summary whether the tree compiles after a patch in the middle of the series. */
+    private static void reportMiddlePatch(MiddlePatch patch, Series series, KernelSummary summary) {
         String number = "patch " + patch.number() + "/" + series.patches().size();
         String name = number + " " + series.patches().get(patch.number() - 1).subject();
         if (patch.status() == MiddlePatch.Status.COMPILES) {
@@ -227,18 +243,19 @@ record BuiltSeries(
             summary.detail(Topic.BUILD, name + ": " + tested + "; not linked");
             return;
         }
-        boolean broken = patch.status() == MiddlePatch.Status.BROKEN;
-        Topic topic = broken ? Topic.BROKEN : Topic.SKIPPED;
-        if (broken) {
+        boolean isBroken = patch.status() == MiddlePatch.Status.BROKEN;
+        Topic topic = isBroken ? Topic.BROKEN : Topic.SKIPPED;
+        if (isBroken) {
             summary.caveat(number + " does not compile");
         }
-        summary.line(topic, name + (broken ? ": does not compile" : ": not compiled"));
-        List<String> errors = patch.output().stream()
+        summary.line(topic, name + (isBroken ? ": does not compile" : ": not compiled"));
+        // The terminal gets only the first error, or all output if there is none. The complete report gets all.
+        List<String> firstError = patch.output().stream()
                 .filter(line -> line.contains("error: "))
                 .limit(1)
                 .toList();
         for (String line : patch.output()) {
-            if (errors.isEmpty() || errors.contains(line)) {
+            if (firstError.isEmpty() || firstError.contains(line)) {
                 summary.line(topic, line);
             } else {
                 summary.detail(topic, line);

@@ -20,26 +20,33 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Ties the behaviour changes of one session to the series. */
+/**
+ * Asks {@link Attribution} for the patch that causes a behaviour change, which is a difference between the patched and
+ * the unpatched kernel that the specification allows. To save kernel builds, it gives the bisection a hint: the patches
+ * whose lines run in the example program of the change.
+ */
 record ChangeBlame(KernelPair pair) {
-    /** Asks for the patch that causes a change. The returned answer is complete once {@link Attribution} has run. */
+    /** Registers a change for bisection. Call the returned supplier only after {@link Attribution} has run. */
     Supplier<String> ask(Change change) {
         Session session = pair.session();
-        Hint hint = session.series().patches().size() == 1 ? Hint.NONE : hint(change);
+        Hint hint = session.series().patches().size() == 1 ? Hint.NONE : likelyPatches(change);
         Bisection bisection = new Bisection(session.series().patches(), hint);
         session.attribution()
                 .ask(
                         KernelFailures.name(change.counterexample()),
                         SearchReport.headline(change),
-                        new Attribution.Question(session, Symptom.ofChange(change), bisection, ChangeBlame::explain));
+                        new Attribution.Question(session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));
         return () -> bisection.culprit().text();
     }
 
-    /** The example is the shortest that shows the change, so its last call is the likeliest cause. */
-    private Hint hint(Change change) {
+    /**
+     * Finds the patches whose lines run in the last call of the change's example, or failing that in the whole program.
+     * The example is the shortest that shows the change, so its last call is the likeliest cause.
+     */
+    private Hint likelyPatches(Change change) {
         Program example = change.program();
         int last = example.calls().size();
-        // A runner of its own, since these runs do not count as tests of the series.
+        // Use a separate runner, so that these runs do not count towards the coverage of the series.
         try (Runner runner = new Runner(pair.patched().image())) {
             BitSet inLastCall = new BitSet();
             if (runner.pauseAfter(null, ProgramSlice.through(example, last - 1)).paused()) {
@@ -63,11 +70,12 @@ record ChangeBlame(KernelPair pair) {
         }
     }
 
+    /** The numbers of the patches that have a line among the executed instructions. */
     private Set<Integer> patchesOf(BitSet executed) {
         return pair.coverage().lines(executed).patchesThatRan(pair.session().series());
     }
 
-    private static TestResult explain(TestResult test, Culprit culprit) {
+    private static TestResult withCulprit(TestResult test, Culprit culprit) {
         List<String> lines = Wrap.words("  patch: ", Output.oneLine(culprit.text()));
         return test.withDetail(test.detail() + "\n" + String.join("\n", lines));
     }

@@ -24,8 +24,22 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Measures which changed lines have run. Only the base can run a deleted line, so that takes further runs. */
+/**
+ * The stage of a check that measures which changed lines of the series have run.
+ *
+ * <p>The patched kernel records its added lines during the search. A deleted line exists only in the base, the kernel
+ * without the series, so covering it takes up to two more steps:
+ *
+ * <ol>
+ *   <li>{@link #runSamplesOnBase} runs some programs of the search on the base.
+ *   <li>If too few lines have run even then, {@link #searchDeletedLines} searches the base for calls that reach the
+ *       rest.
+ * </ol>
+ */
 record CoverageStage(KernelPair pair) {
+    /** The search for deleted lines runs twice: on the base, and then on the patched kernel. */
+    private static final int SEARCHES = 2;
+
     /** The coverage of added and deleted lines. */
     CoverageReport measure(SeriesResults results) {
         CoverageReport added = pair.coverage().measure(results.ran());
@@ -35,15 +49,15 @@ record CoverageStage(KernelPair pair) {
                 : base.deletedLines().addTo(added, results.ranOnBase());
     }
 
-    /** Runs the samples of the searches on the base, until each deleted line has run. */
+    /** Runs the sample programs of the searches on the base, until each deleted line has run or none is left. */
     SeriesResults runSamplesOnBase(SeriesResults results) {
         BaseKernel base = pair.base();
         if (base == null) {
             return results;
         }
         BitSet executed = (BitSet) results.ranOnBase().clone();
-        // The coverage of the base's own runner depends on whether the index was cached. A new one takes over its
-        // guests.
+        // Measure with a fresh runner, which takes over the booted guests. The old one has run more or less code
+        // depending on the contents of the cache, and the report must not depend on that.
         base.runner().close();
         try (Runner runner = new Runner(base.runner().image())) {
             base.deletedLines()
@@ -59,8 +73,8 @@ record CoverageStage(KernelPair pair) {
     }
 
     /**
-     * If the verdict hangs on deleted lines that have not run, searches the base for them. Such a line is tested only
-     * when the patched kernel has made the same calls, so a second search does that.
+     * Searches the base for the deleted lines that have not run, if covering them would turn the coverage into a PASS.
+     * Such a line is tested only when the patched kernel has made the same calls, so a second search does that.
      */
     SeriesResults searchDeletedLines(SeriesResults earlier, Budgets budgets) {
         Session session = pair.session();
@@ -69,27 +83,31 @@ record CoverageStage(KernelPair pair) {
             return earlier;
         }
         BitSet missed = base.deletedLines().missed(earlier.ranOnBase());
-        if (missed.isEmpty() || passes(earlier) || !passes(earlier.plusRanOnBase(missed))) {
+        boolean couldChangeVerdict = !missed.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(missed));
+        if (!couldChangeVerdict) {
             return earlier;
         }
         session.summary().detail(Topic.BUDGET, "a further search of the base, for deleted lines that had not run");
-        SeriesResults ofBase = searchBase(base, missed, earlier, budgets);
-        SeriesResults results = earlier.plus(ofBase);
-        if (ofBase.hits().isEmpty() || !session.isUndecided(results)) {
+        SeriesResults baseResults = searchBase(base, missed, earlier, budgets);
+        SeriesResults results = earlier.plus(baseResults);
+        if (baseResults.hits().isEmpty() || !session.isUndecided(results)) {
             return results;
         }
-        Session further = session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, 2));
-        SeriesResults found = pair.searchAgain(further, budgets.index(), results, ofBase.hits());
+        Session further = session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
+        SeriesResults patchedResults = pair.searchAgain(further, budgets.index(), results, baseResults.hits());
         List<TestResult> changes = further.summary().changes();
         session.summary().addFurther(further.summary(), "for deleted lines", changes);
-        return results.plus(found.withTests(found.problems())).plusTests(changes);
+        return results.plus(patchedResults.withTests(patchedResults.problems())).plusTests(changes);
     }
 
-    /** The base is compared with itself, so that none of its bugs is new. */
+    /**
+     * Searches the base for calls that run the {@code wanted} instructions. The base takes the role of both kernels, so
+     * that none of its bugs counts as new.
+     */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
         Session further =
-                pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, 2));
-        Predicate<BitSet> incomplete = executed -> !passes(earlier.plusRanOnBase(executed));
+                pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
+        Predicate<BitSet> incomplete = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
         KernelSearch.Tree tree = new KernelSearch.Tree(
                 further.kernels(),
                 budgets.index(),
@@ -102,18 +120,19 @@ record CoverageStage(KernelPair pair) {
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            KernelRun ended = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
+            KernelRun finishedRun = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
             BaseFailures failures =
-                    ended == null ? BaseFailures.NONE : ended.judge().baseFailures();
+                    finishedRun == null ? BaseFailures.NONE : finishedRun.judge().baseFailures();
             return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures);
         }
     }
 
-    private boolean passes(SeriesResults results) {
+    /** Whether enough changed lines have run for {@code --fail-under}. */
+    private boolean hasEnoughCoverage(SeriesResults results) {
         return VerdictTable.passes(new LineCoverage(pair.session().request().gate(), measure(results)));
     }
 
-    /** Each change of the boot settings may cost a boot. */
+    /** Groups the programs by the boot settings that they need, since each change of those may cost a boot. */
     private static List<Program> byBootSettings(List<Program> programs) {
         return programs.stream()
                 .distinct()
@@ -122,6 +141,7 @@ record CoverageStage(KernelPair pair) {
                 .toList();
     }
 
+    /** Lets {@link DeletedLines} run programs on the base. */
     private record RunningBase(Runner runner) implements DeletedLines.Base {
         @Override
         public void boot(BitSet executed) {

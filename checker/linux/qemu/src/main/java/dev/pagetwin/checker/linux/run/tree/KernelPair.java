@@ -32,8 +32,11 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The patched kernel and its base in one session.
+ * The patched kernel and its base (the kernel without the series), booted for one {@link Session}. The stages of
+ * {@link LinuxRun} use a pair to run a command on the patched kernel, with the base at hand to tell new failures from
+ * old ones.
  *
+ * @param coverage maps the changed lines to instructions of the patched kernel
  * @param vm the guest of the patched kernel, which reports the changed code that it runs
  * @param patched runs programs in that guest
  * @param base null if it does not build or boot
@@ -44,6 +47,9 @@ record KernelPair(
         VmConfig vm,
         Runner patched,
         @Nullable BaseKernel base) {
+    /** The share of the remaining progress bar that explaining the failures takes. */
+    private static final double BLAME_PROGRESS = 0.9;
+
     /** Boots the base. The patched kernel boots when it is first used. */
     static KernelPair boot(Session session, PatchCoverage coverage, Guests guests) {
         VmConfig vm = patchedVm(session, coverage);
@@ -51,7 +57,8 @@ record KernelPair(
     }
 
     /**
-     * Boots both kernels for a search. Until that starts only one thread has work, so another boots the guests for two.
+     * Like {@link #boot}, but also boots guests in the background. Only one thread has work until the search starts, so
+     * a second one prepares the guests for the search's first two threads.
      */
     static KernelPair bootForSearch(Session session, PatchCoverage coverage, Guests guests) {
         if (session.settings().cluster() != null || session.settings().threads(session.context()) == 1) {
@@ -69,6 +76,7 @@ record KernelPair(
         return new KernelPair(session, coverage, vm, patched, base);
     }
 
+    /** The guest of the patched kernel, set up to record which changed instructions and branches run. */
     private static VmConfig patchedVm(Session session, PatchCoverage coverage) {
         BitSet changedCode = (BitSet) coverage.changedCode().clone();
         changedCode.or(coverage.branches(session.kernels().stacks()));
@@ -79,13 +87,15 @@ record KernelPair(
         return new KernelPair(session.withBudget(budget), coverage, vm, patched, base);
     }
 
-    /** Runs a command on the patched kernel, and ties its failures to the series. */
+    /**
+     * Runs a command on the patched kernel. Returns its coverage, and its results as {@link Blame} has explained them.
+     */
     SeriesResults test(Consumer<KernelRun> command) {
         KernelRun run = session.run(vm, patched, base, command);
         if (run == null) {
             session.summary().endAtBoot();
         }
-        OverallProgress.stage(session.context(), 0.9);
+        OverallProgress.stage(session.context(), BLAME_PROGRESS);
         // Copy the coverage first: the runs that assign blame do not count as tests of the series.
         BitSet executed = (BitSet) patched.coverage().clone();
         List<TestResult> tests = new ArrayList<>(new Blame(this, executed).explain(run));
@@ -104,18 +114,18 @@ record KernelPair(
     }
 
     /**
-     * Searches for failures in the changed code.
+     * Searches for failures in the changed code, and adds the calls that reached it to the run's {@code hits}.
      *
-     * @param index how to get the base's index, or null to do without one
+     * @param index how to get the base's index of the calls that reach each function, or null to do without one
      * @param earlier what other sessions have run. The default budget grows only for lines that they have missed too.
-     * @param seeds transitions to make before those of the index
+     * @param seeds calls that are known to reach the changed code, which the search makes first
      */
     void search(KernelRun run, KernelSearch.@Nullable Indexing index, SeriesResults earlier, List<State> seeds) {
         CoverageGate gate = session.request().gate();
-        Predicate<BitSet> incomplete = executed ->
+        Predicate<BitSet> needsMoreCoverage = executed ->
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
         KernelSearch.Tree tree = new KernelSearch.Tree(
-                session.kernels(), index, this::baseFeatures, policy(), incomplete, seeds, coverage.changedFunctions());
+                session.kernels(), index, this::baseFeatures, policy(), needsMoreCoverage, seeds, coverage.changedFunctions());
         run.hits().addAll(new KernelSearch(run).check(tree));
     }
 
@@ -136,7 +146,9 @@ record KernelPair(
         }
     }
 
-    /** The search's policy for behaviour changes. */
+    /**
+     * How a search reports behaviour changes. Under {@code --no-functional-change}, this also reports a missing base.
+     */
     ChangeResults.Policy policy() {
         boolean strict = session.request().noFunctionalChange();
         if (strict && base == null) {
@@ -146,23 +158,27 @@ record KernelPair(
     }
 
     /** The features of the base, or without one those of the patched kernel. */
-    Capabilities baseFeatures(Capabilities ofPatched) {
-        return base == null ? ofPatched : base.features(ofPatched, session.summary());
+    Capabilities baseFeatures(Capabilities patchedFeatures) {
+        return base == null ? patchedFeatures : base.features(patchedFeatures, session.summary());
     }
 
     /** A result for each feature in which the two kernels differ. */
-    List<TestResult> compareFeatures(Capabilities ofPatched) {
-        return ComparisonEvidence.ofFeatures(baseFeatures(ofPatched), ofPatched).stream()
-                .filter(difference -> !(difference instanceof ComparisonEvidence.GainedFeature gained)
-                        || works(gained.feature(), ofPatched))
-                .map(VerdictTable::judge)
-                .toList();
+    List<TestResult> compareFeatures(Capabilities patchedFeatures) {
+        List<TestResult> results = new ArrayList<>();
+        for (var difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
+            if (difference instanceof ComparisonEvidence.GainedFeature gained && !probeCompletes(gained.feature(), patchedFeatures)) {
+                continue;
+            }
+            results.add(VerdictTable.judge(difference));
+        }
+        return List.copyOf(results);
     }
 
-    private boolean works(Feature feature, Capabilities ofPatched) {
+    /** Whether the probe of a feature that seems new runs to its end on the patched kernel. */
+    private boolean probeCompletes(Feature feature, Capabilities patchedFeatures) {
         try (Runner prober = new Runner(patched.image())) {
             patched.close();
-            return FeatureProbe.completes(prober, ofPatched, feature);
+            return FeatureProbe.completes(prober, patchedFeatures, feature);
         } catch (GuestException | Runner.Crash e) {
             session.summary().line(Topic.NOTE, "cannot tell whether " + feature + " is new: " + e.getMessage());
             return false;

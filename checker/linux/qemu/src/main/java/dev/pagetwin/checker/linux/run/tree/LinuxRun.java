@@ -33,19 +33,22 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The commands on a series. Each is a pipeline, whose stages pass along {@link SeriesResults}:
+ * The commands on a source tree with a patch series. The patched kernel is tested against its base, the kernel without
+ * the series. Each command is a pipeline, whose stages pass along {@link SeriesResults}. {@link #check} has all stages:
  *
  * <ol>
- *   <li>model: {@link ModelStage}, in a check
- *   <li>build: {@link BuiltSeries} has the kernels, and {@link KernelPair} boots them
- *   <li>search: {@link KernelSearch}, and again in {@link LockdepStage}
- *   <li>coverage: {@link CoverageStage}
- *   <li>blame: {@link Blame}, after each search, while its guests are still booted
- *   <li>report: {@link KernelSummary}
- *   <li>bisection: {@link Attribution}, after the verdict is printed
+ *   <li>{@link ModelStage} tests changed C files on the model. {@link OpenSeries} does this and the next stage
+ *       beforehand.
+ *   <li>{@link BuiltSeries} builds both kernels.
+ *   <li>{@link KernelPair} boots them, and {@link KernelSearch} searches for failures. After each search, {@link Blame}
+ *       explains them while the guests are still booted.
+ *   <li>{@link CoverageStage} measures which changed lines have run.
+ *   <li>{@link LockdepStage} searches again with lockdep, if the series changes locking.
+ *   <li>{@link KernelSummary} makes the report.
+ *   <li>{@link Attribution} bisects the series for each failure, after the verdict is printed.
  * </ol>
  *
- * <p>Without a series there is only the search and the report.
+ * <p>A tree without patches has no base, and gets only the build, the search and the report.
  */
 final class LinuxRun {
     private static final String PASSED = "no new failure";
@@ -56,23 +59,24 @@ final class LinuxRun {
     private final Guests guests;
 
     /** The failures that the {@link ModelStage} has found. */
-    private final List<TestResult> ofModel;
+    private final List<TestResult> modelFailures;
 
-    LinuxRun(Session session, Guests guests, List<TestResult> ofModel) {
-        this.ofModel = ofModel;
+    LinuxRun(Session session, Guests guests, List<TestResult> modelFailures) {
+        this.modelFailures = modelFailures;
         this.session = session;
         this.kernels = session.kernels();
         this.summary = session.summary();
         this.guests = guests;
     }
 
+    /** Runs the user's tests, and searches for failures in the changed code. */
     KernelReport check(UserTests tests) {
         if (!hasSeries()) {
-            return withoutSeries(run -> tests.before(run, forUserTests(run), () -> searchTree(run)), "");
+            return runWithoutSeries(run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)), "");
         }
         PatchCoverage coverage = readCoverage();
         if (!isWorthSearching(coverage)) {
-            return tests.isEmpty() ? notBooted(coverage) : run(tests);
+            return tests.isEmpty() ? reportWithoutBoot(coverage) : run(tests);
         }
         coverage.layouts().forEach(note -> summary.line(Topic.LAYOUT, note));
 
@@ -84,27 +88,28 @@ final class LinuxRun {
         SeriesResults results = firstSearch(pair.withBudget(budgets.first()), tests, budgets);
         results = coverageStage.runSamplesOnBase(results);
         results = coverageStage.searchDeletedLines(results, budgets);
-        results = results.plusTests(ofModel);
+        results = results.plusTests(modelFailures);
         results = lockdep.run(results, coverage.measure(results.ran()), tests, budgets);
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }
 
+    /** Runs the user's tests, and nothing else. */
     KernelReport run(UserTests tests) {
         if (!hasSeries()) {
-            return withoutSeries(run -> tests.run(run, forUserTests(run), 1), UserTests.PASSED);
+            return runWithoutSeries(run -> tests.run(run, forUserTests(run), /* share= */ 1), UserTests.PASSED);
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return testOnce(pair, run -> {
-            // The probes of features are no part of the user's question.
+            // Forget the lines that the feature probes ran. Only the boot and the user's tests count as coverage.
             run.runner().coverage().and(run.runner().vm().bootTrace().coverage());
-            tests.run(run, pair.forUserTests(run), 1);
+            tests.run(run, pair.forUserTests(run), /* share= */ 1);
             run.countBaseCoverage();
         });
     }
 
     KernelReport explore(ExploreRequest request) {
         if (!hasSeries()) {
-            return withoutSeries(run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), "");
+            return runWithoutSeries(run -> new KernelSearch(run).explore(request, ChangeResults.Policy.LENIENT), "");
         }
         KernelPair pair = KernelPair.bootForSearch(session, readCoverage(), guests);
         return testOnce(pair, run -> new KernelSearch(run).explore(request, pair.policy()));
@@ -118,7 +123,7 @@ final class LinuxRun {
         };
         return hasSeries()
                 ? testOnce(KernelPair.boot(session, readCoverage(), guests), command)
-                : withoutSeries(command, "");
+                : runWithoutSeries(command, "");
     }
 
     KernelReport shrink(KernelInput.Calls input, Path file) {
@@ -143,18 +148,21 @@ final class LinuxRun {
         boolean unbuilt = lines.nothingBuilt()
                 && !lines.optimisedAway()
                 && coverage.changedCode().isEmpty();
-        return coverage.changesCode()
-                && (!unbuilt
-                        || VerdictTable.passes(
-                                new LineCoverage(session.request().gate(), lines)));
+        if (!coverage.changesCode()) {
+            return false;
+        }
+        // Unbuilt code makes the run INCONCLUSIVE in any case, unless --fail-under accepts it.
+        return !unbuilt || VerdictTable.passes(new LineCoverage(session.request().gate(), lines));
     }
 
-    private KernelReport notBooted(PatchCoverage coverage) {
+    /** The report on a series that is not worth a search. */
+    private KernelReport reportWithoutBoot(PatchCoverage coverage) {
         summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
         return report(
-                ofModel, coverage.lines(new BitSet()), "no code changed; the series builds, and no search was needed");
+                modelFailures, coverage.lines(new BitSet()), "no code changed; the series builds, and no search was needed");
     }
 
+    /** Divides the budget among the searches that this series may need. */
     private Budgets planBudgets(KernelPair pair, LockdepStage lockdep) {
         Set<Budgets.Purpose> planned = EnumSet.of(Budgets.Purpose.FIRST);
         BaseKernel base = pair.base();
@@ -167,6 +175,9 @@ final class LinuxRun {
         return new Budgets(session.context().budget(), planned);
     }
 
+    /**
+     * Runs the user's tests and the main search. If the kernel was built with lockdep, it also checks the lock order.
+     */
     private SeriesResults firstSearch(KernelPair pair, UserTests tests, Budgets budgets) {
         return pair.test(run -> {
             if (session.request().failFast()
@@ -174,7 +185,7 @@ final class LinuxRun {
                 summary.line(Topic.SKIPPED, "the search, because of --fail-fast");
                 return;
             }
-            tests.before(
+            tests.runThenSearch(
                     run,
                     pair.forUserTests(run),
                     () -> pair.search(run, budgets.firstIndex(), SeriesResults.NONE, List.of()));
@@ -190,12 +201,13 @@ final class LinuxRun {
 
         SeriesResults results = pair.test(command);
         results = coverageStage.runSamplesOnBase(results);
-        results = results.plusTests(ofModel);
+        results = results.plusTests(modelFailures);
         new LockdepStage(session).skip(results, "this command needs --lockdep for that");
         return report(results.tests(), coverageStage.measure(results), PASSED);
     }
 
-    private KernelReport report(List<TestResult> tested, CoverageReport coverage, String passed) {
+    /** Makes the report on a series, with the verdict on its coverage, and then bisects for its failures. */
+    private KernelReport report(List<TestResult> tested, CoverageReport coverage, String passMessage) {
         List<TestResult> results = new ArrayList<>(tested);
         ChangedOrdering ordering =
                 new ChangedOrdering(OrderingChange.in(session.series().changes()));
@@ -206,23 +218,25 @@ final class LinuxRun {
         writeLcov(coverage);
         RunContext context = session.context();
         KernelReport decided = summary.report(
-                summary.covered(results, coverage, session.request().gate(), context.stop()), context, passed);
+                summary.covered(results, coverage, session.request().gate(), context.stop()), context, passMessage);
         return session.attribution().answer(decided);
     }
 
-    private KernelReport withoutSeries(Consumer<KernelRun> command, String passed) {
+    /**
+     * Runs a command on a tree that has no patches. An empty {@code passMessage} makes a PASS say how much was tested.
+     */
+    private KernelReport runWithoutSeries(Consumer<KernelRun> command, String passMessage) {
         writeLcov(CoverageReport.EMPTY);
         VmConfig vm = session.vm(kernels.patched());
         session.run(vm, guests.runner(vm), null, command);
-        return summary.report(summary.tests().stream().map(kernels::withLines).toList(), session.context(), passed);
+        return summary.report(summary.tests().stream().map(kernels::withLines).toList(), session.context(), passMessage);
     }
 
-    private void searchTree(KernelRun run) {
+    /** Searches a tree that has no patches, and so needs neither an index nor a coverage goal. */
+    private void searchWithoutSeries(KernelRun run) {
         new KernelSearch(run)
                 .check(new KernelSearch.Tree(
-                        kernels,
-                        null,
-                        UnaryOperator.identity(),
+                        kernels, /* indexing= */ null, UnaryOperator.identity(),
                         ChangeResults.Policy.LENIENT,
                         executed -> false,
                         List.of(),

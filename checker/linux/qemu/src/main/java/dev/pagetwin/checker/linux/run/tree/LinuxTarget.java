@@ -23,8 +23,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A kernel tree and a patch series: both versions are built, and the patched one is tested against its base.
+ * The target of {@code --tree}: a kernel source tree and a patch series. The kernel is built with and without the
+ * series, and the patched one is tested against the other, its base. This record holds the options. {@link OpenSeries}
+ * does the builds, and {@link LinuxRun} the tests.
  *
+ * @param setup provides QEMU and the compilers
  * @param regressions the counterexamples that a check replays first
  * @param model tests the changed C files that can run in the model
  */
@@ -34,8 +37,13 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
      * The user's options.
      *
      * @param patch null for the tree's uncommitted changes
+     * @param config the file of {@code --config}, or null for the default config
      * @param addLockdep whether a series that changes locking is also checked on kernels with lockdep
+     * @param append further parameters for the kernel's command line
+     * @param settings the sysfs and sysctl files to write, from {@code --set}
      * @param words the options that select this kernel, for the replay command
+     * @param failUnder the percentage of the changed lines that must run
+     * @param lcov the file that gets the coverage, or null
      * @param noFunctionalChange whether a behaviour change is a failure
      */
     public record Request(
@@ -62,7 +70,10 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
                     .toList();
         }
 
-        /** Behaviour changes are left to the search without lockdep. */
+        /**
+         * The same request for kernels with lockdep. Behaviour changes do not fail it, since the first search reports
+         * them.
+         */
         private Request withLockdep() {
             return new Request(
                     tree,
@@ -131,6 +142,7 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
         return run(context, run -> run.shrink(calls, file).listed());
     }
 
+    /** Returns the path of a counterexample, after checking that it and the patch are not both standard input. */
     private Path requireSeparateInput(Path file) {
         if (file.toString().equals("-") && "-".equals(request.patch())) {
             throw new BadInput("--patch: cannot read standard input, which holds the counterexample");

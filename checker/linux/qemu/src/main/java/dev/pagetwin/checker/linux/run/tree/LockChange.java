@@ -9,16 +9,22 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A line that a series adds or deletes, and that takes, drops or annotates a lock. It is known by the names in its
- * text. A call that is only moved under a lock is not found.
+ * A line that a series adds or deletes, and that takes, drops or annotates a lock. If there is one,
+ * {@link LockdepStage} tests the series with lockdep. Such lines are recognized by the names of the functions that they
+ * call, so code that is only moved under a lock is not found.
  *
  * @param function the locking function or macro
  */
 record LockChange(String path, String function) {
 
+    /** A call of a function or macro. Group 1 is its name. */
     private static final Pattern CALL = Pattern.compile("\\b(\\w+)\\s*\\(");
 
-    /** Whole words of a name, so that {@code mlock_folio} and {@code block_size} are none. */
+    /**
+     * The names of functions that matter to lockdep, such as {@code spin_lock_irq}, {@code down_read},
+     * {@code local_bh_disable} or {@code guard}. A keyword must be a whole word between underscores, so that
+     * {@code mlock_folio} and {@code block_size} do not match.
+     */
     private static final Pattern LOCKING = Pattern.compile(
             "(\\w*_)?((un|try|re|seq|sequn)?lock|lockdep|downgrade|(down|up|vma_start|vma_end)_(read|write)"
                     + "|seqcount|mmu_notifier_invalidate|fs_reclaim|memalloc_no(fs|io)|(irq|bh)_(save|restore|enable|disable))(_\\w*)?"
@@ -41,6 +47,7 @@ record LockChange(String path, String function) {
         return null;
     }
 
+    /** The added and the deleted lines of a file, without comments and literals. */
     private static String changedCode(Series.FileChange file) {
         List<String> before = code(file.before());
         List<String> after = code(file.after());
@@ -52,7 +59,10 @@ record LockChange(String path, String function) {
         return String.join("\n", lines);
     }
 
-    /** Some lines, counted from 0, with the start of the call whose arguments they continue. */
+    /**
+     * Returns {@code count} lines from the index {@code first}. If they continue the arguments of a call, the preceding
+     * lines up to the start of that call are included.
+     */
     private static List<String> statements(List<String> lines, int first, int count) {
         int end = Math.min(first + count, lines.size());
         int start = Math.min(first, end);

@@ -15,15 +15,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs many programs in one boot, for lockdep. It reports an inversion only when it has seen both orders, and each
- * return to a snapshot makes it forget. So the programs that reach the patch run in a row with the probes of all
- * features.
+ * Runs many test programs in one boot, so that lockdep can find lock inversions between them.
+ *
+ * <p>Lockdep reports an inversion only after it has seen both orders. The search restores a snapshot of the guest
+ * before each program, which makes lockdep forget. So this class runs the probes of all features, which take many kinds
+ * of locks, and then the programs that reach the patch, with no restore in between.
  */
 final class LockOrder {
-    /** The most transitions of a search that take part. */
+    /** How many of the calls that reach the patch are run at most. */
     private static final int MAX_SAMPLES = 100;
 
-    private static final Call PLAIN = Call.of(CallType.SETUP);
+    /** The setup call without options. Only programs that need no special boot settings can share the boot. */
+    private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final KernelRun run;
     private final Runner runner;
@@ -33,12 +36,16 @@ final class LockOrder {
         this.runner = run.runner();
     }
 
-    /** Reports what the kernel complains of while the probes and these transitions run in a row. */
+    /**
+     * Runs the sequence, and reports the kernel's warnings and crashes up to the first that is not a known bug.
+     *
+     * @param hits the calls that reach the patch, each as the state that it leads to
+     */
     void check(List<State> hits) {
         List<Program> programs = programs(hits);
         Bugs bugs = new Bugs(run.judge(), new Bugs.Listener() {});
         List<Program> sinceBoot = new ArrayList<>();
-        runner.reset(PLAIN);
+        runner.reset(DEFAULT_SETUP);
         for (int i = 0; i < programs.size() && !run.context().stop().requested(); i++) {
             run.context().progress().at("checking lock order", i, programs.size());
             Program program = programs.get(i);
@@ -48,7 +55,7 @@ final class LockOrder {
                 continue;
             }
             List<Program> earlier = neededBefore(program, sinceBoot);
-            // With fewer programs, lockdep may close the cycle at other locks.
+            // Run it again for its report: with fewer programs before it, lockdep may name other locks.
             Bug bug = bugs.add(
                     earlier,
                     program,
@@ -56,13 +63,16 @@ final class LockOrder {
             if (bug != null && !bug.known()) {
                 break;
             }
-            // Lockdep turns itself off after a report, so the sequence continues without this program.
-            runner.run(sinceBoot, new Program(PLAIN, List.of()), /* profile= */ false);
+            // Lockdep turns itself off after a report. So start over, and run the sequence without this program.
+            runner.run(sinceBoot, new Program(DEFAULT_SETUP, List.of()), /* profile= */ false);
         }
         bugs.all().forEach(bug -> run.report(bug, "lockdep"));
     }
 
-    /** The probes, and then the transitions with their swap-out and read-back, which may be what reaches the patch. */
+    /**
+     * Returns the feature probes, and a program for each hit. Such a program ends by swapping its pages out and reading
+     * them back, since that may be what reaches the patch.
+     */
     private List<Program> programs(List<State> hits) {
         List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));
         for (State hit : hits.subList(0, Math.min(hits.size(), MAX_SAMPLES))) {
@@ -71,12 +81,13 @@ final class LockOrder {
                 programs.add(space.program(space.readBack()));
             }
         }
-        programs.removeIf(program -> !Runner.bootSettings(program.setup()).equals(PLAIN));
+        programs.removeIf(program -> !Runner.bootSettings(program.setup()).equals(DEFAULT_SETUP));
         return programs;
     }
 
     /**
-     * Mostly one earlier program has taken the locks in the other order. Shrinking the whole row would cost far more.
+     * Returns the earlier programs that a failure needs. Usually a single one has taken the locks in the other order,
+     * so each is tried alone. If none suffices, all are returned, since shrinking the list would cost far more.
      */
     private List<Program> neededBefore(Program failing, List<Program> earlier) {
         for (Program program : earlier) {

@@ -23,32 +23,43 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tests a series that changes locking on a second pair of kernels, with lockdep. That makes a kernel several times
- * slower, so the first search runs without it, and this one starts from the calls that are known to reach the patch.
+ * The stage of a check that tests a series with lockdep, if the series changes locking (see {@link LockChange}).
+ *
+ * <p>Lockdep makes a kernel several times slower, so the first search runs without it. If that has found no failure,
+ * this stage builds the patched kernel and its base (the kernel without the series) again with lockdep. On those it
+ * runs the user's tests, {@link LockOrder}, and a short search that starts from the calls which are known to reach the
+ * patch.
  */
 final class LockdepStage {
+    /** The share of the remaining progress bar that the two builds take. */
+    private static final double BUILD_PROGRESS = 0.5;
+
+    /** Labels this stage in the progress line and in the report. */
     private static final String NAME = "with lockdep";
 
     private final Session session;
 
-    /** The series' change to locking. Null if there is none, or its kernels have lockdep anyway. */
-    private final @Nullable LockChange change;
+    /**
+     * The first line of the series that changes locking. Null if there is none, or if the kernels have lockdep anyway.
+     */
+    private final @Nullable LockChange lockChange;
 
     LockdepStage(Session session) {
         this.session = session;
-        this.change = session.kernels().provesLocking()
+        this.lockChange = session.kernels().provesLocking()
                 ? null
                 : LockChange.firstIn(session.series().changes());
     }
 
+    /** Whether the series needs this stage, and the user has not turned it off. */
     boolean isPlanned() {
-        return change != null && session.request().addLockdep();
+        return lockChange != null && session.request().addLockdep();
     }
 
     /** Says that lock order was not checked, if the series changes locking and has not failed. */
     void skip(SeriesResults results, String reason) {
-        if (change != null && session.isUndecided(results)) {
-            session.summary().line(Topic.SKIPPED, "lockdep, although the series changes " + change + ": " + reason);
+        if (lockChange != null && session.isUndecided(results)) {
+            session.summary().line(Topic.SKIPPED, "lockdep, although the series changes " + lockChange + ": " + reason);
             session.summary().caveat("lock order was not checked");
         }
     }
@@ -56,14 +67,14 @@ final class LockdepStage {
     /**
      * Builds both kernels with lockdep, and adds the failures of the user's tests and of a short search.
      *
-     * @param covered the changed lines that have run without lockdep
+     * @param coverageWithoutLockdep the changed lines that have run without lockdep
      */
-    SeriesResults run(SeriesResults earlier, CoverageReport covered, UserTests tests, Budgets budgets) {
+    SeriesResults run(SeriesResults earlier, CoverageReport coverageWithoutLockdep, UserTests tests, Budgets budgets) {
         if (!isPlanned() || !session.isUndecided(earlier)) {
             skip(earlier, "--no-lockdep was given");
             return earlier;
         }
-        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, 1);
+        Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
         Session further = session.further(NAME, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
         try (KernelBuilder builder = target.builder(further.context());
@@ -79,9 +90,9 @@ final class LockdepStage {
             }
             SeriesResults found = test(pair, tests, earlier, budget);
             if (session.isUndecided(found)) {
-                describe(pair.coverage().measure(found.ran()), covered);
+                reportCoverage(pair.coverage().measure(found.ran()), coverageWithoutLockdep);
             } else {
-                session.summary().line(Topic.LOCKDEP, "ran because of " + change);
+                session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange);
             }
             return earlier.plusTests(found.tests());
         } catch (CompileError e) {
@@ -91,11 +102,11 @@ final class LockdepStage {
         }
     }
 
-    /** Returns null if the base does not build with lockdep, which is no fault of the series. */
+    /** Builds both kernels with lockdep. Returns null if the base does not build, which is not the series' fault. */
     private @Nullable BuiltSeries build(
             LinuxTarget target, KernelBuilder builder, RunContext context, SeriesResults earlier) {
         Series series = session.series();
-        OverallProgress.stage(context, 0.5);
+        OverallProgress.stage(context, BUILD_PROGRESS);
         Build base;
         try {
             base = builder.build(series, series.base());
@@ -106,6 +117,9 @@ final class LockdepStage {
         return new BuiltSeries(target, series, builder, base, builder.build(series, series.patched()));
     }
 
+    /**
+     * Runs the user's tests and the search on the kernels with lockdep. Returns only failed and inconclusive results.
+     */
     private SeriesResults test(KernelPair pair, UserTests tests, SeriesResults earlier, Budget budget) {
         if (session.context().stop().requested()) {
             return SeriesResults.NONE;
@@ -115,13 +129,17 @@ final class LockdepStage {
         SeriesResults found = pair.testAgain(
                 further,
                 earlier,
-                (locked, run) -> tests.before(run, locked.forUserTests(run), () -> search(locked, run, earlier)));
+                (lockdepPair, run) -> tests.runThenSearch(run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
         session.summary().addFurther(further.summary(), NAME, List.of());
         return found.withTests(found.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
     }
 
+    /**
+     * Checks the lock order, and searches unless that has failed. Also says what the base's own bugs have left
+     * unchecked.
+     */
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
         new LockOrder(run).check(earlier.hits());
         if (run.regressions().isEmpty()) {
@@ -140,8 +158,8 @@ final class LockdepStage {
     }
 
     /** Says how much of the patch has run with lockdep, and whether that is less than without it. */
-    private void describe(CoverageReport withLockdep, CoverageReport without) {
-        session.summary().line(Topic.LOCKDEP, "ran because of " + change + "; with it, " + withLockdep.linesRan());
+    private void reportCoverage(CoverageReport withLockdep, CoverageReport without) {
+        session.summary().line(Topic.LOCKDEP, "ran because of " + lockChange + "; with it, " + withLockdep.linesRan());
         long unchecked = withLockdep.count(Status.NEVER_RAN) - without.count(Status.NEVER_RAN);
         if (unchecked > 0) {
             session.summary().caveat("lock order was not checked in " + Phrases.count(unchecked, "changed line"));

@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Runs the {@link ModelCheck} on each file that a series affects. Only a new failure changes the verdict; a gap is
- * named in it.
+ * The first stage of a check on a series: runs the {@link ModelCheck} on each C file that the series affects and that
+ * can run on the model. Only a new failure changes the verdict. A file that could not run, or ran only partly, is
+ * mentioned in the verdict's line.
  */
 record ModelStage(ModelCheck model, KernelSummary summary) {
     /** Returns the new failures. */
@@ -34,6 +35,7 @@ record ModelStage(ModelCheck model, KernelSummary summary) {
         return failures;
     }
 
+    /** Tests one file, and returns its new failures. */
     private List<TestResult> check(String path, Path tree, Series series, RunContext context) {
         String file = nameOf(path);
         try {

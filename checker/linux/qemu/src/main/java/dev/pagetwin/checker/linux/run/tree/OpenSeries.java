@@ -27,13 +27,18 @@ import java.util.function.BiFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernels and guests of a {@link LinuxTarget}. Once the series has been built, the tree is not read for it again.
+ * Builds the kernels of a {@link LinuxTarget}, and hands them to a {@link LinuxRun}. It reads and applies the patch
+ * series, compiles the user's test programs, and builds the kernel with and without the series.
+ *
+ * <p>The kernels and their guests are kept until {@link #close}, so that {@code run --watch} can run tests again
+ * quickly. Once the series has been built, later changes of the tree are ignored.
  */
 final class OpenSeries implements OpenKernel {
     private final LinuxTarget target;
     private final Guests guests = new Guests();
     /** The notes of the build, which each report repeats. */
     private KernelSummary buildNotes = new KernelSummary();
+
     /**
      * The built kernels, or null until a build has succeeded. Their builder stays open, so that they are not evicted
      * from the cache.
@@ -53,84 +58,93 @@ final class OpenSeries implements OpenKernel {
         return run(tests, context, (run, compiled) -> run.run(compiled).brief());
     }
 
-    /** Applies and builds the series, so that bad input is reported before anything boots. */
-    RunResult run(UserTests named, RunContext given, BiFunction<LinuxRun, UserTests, RunResult> command) {
-        RunContext context = OverallProgress.in(given);
+    /**
+     * Prepares the kernels and the tests, and passes them to a command. Bad input is reported before anything boots.
+     */
+    RunResult run(UserTests userTests, RunContext givenContext, BiFunction<LinuxRun, UserTests, RunResult> command) {
+        RunContext context = OverallProgress.in(givenContext);
         KernelSummary summary = new KernelSummary();
         try {
             BuiltSeries built = kernels;
             Series series = built == null ? readSeries() : built.series();
-            describe(series, summary);
-            UserTests tests = named.compile(programs(series.patched(), context), series.changes(), List.of());
+            describeSeries(series, summary);
+            UserTests tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), List.of());
             return command.apply(start(series, List.of(), context, summary), tests);
         } catch (SetupException e) {
-            throw explained(e, context);
+            throw asCommandError(e, context);
         } finally {
             guests.release();
         }
     }
 
-    /** Begins with the model, before anything is fetched or built. The series' selftests join the tests. */
-    RunResult check(UserTests named, RunContext given) {
-        RunContext context = OverallProgress.in(given);
+    /**
+     * Runs {@code linux check}. Changed C files are first tested on the model, before anything is fetched or built. The
+     * selftests that the series changes are added to the user's tests.
+     */
+    RunResult check(UserTests userTests, RunContext givenContext) {
+        RunContext context = OverallProgress.in(givenContext);
         LinuxTarget.Request request = target.request();
         KernelSummary summary = new KernelSummary();
         try {
             Series series = readSeries();
-            describe(series, summary);
-            List<TestResult> ofModel = new ModelStage(target.model(), summary).run(request.tree(), series, context);
-            return checkKernels(series, named, ofModel, context, summary).written(given, request.verbose());
+            describeSeries(series, summary);
+            List<TestResult> modelFailures = new ModelStage(target.model(), summary).run(request.tree(), series, context);
+            return checkKernels(series, userTests, modelFailures, context, summary).written(givenContext, request.verbose());
         } catch (SetupException e) {
-            throw explained(e, context);
+            throw asCommandError(e, context);
         } finally {
             guests.release();
         }
     }
 
+    /** Builds and checks the kernels, unless the model has found a failure and {@code --fail-fast} is given. */
     private KernelReport checkKernels(
-            Series series, UserTests named, List<TestResult> ofModel, RunContext context, KernelSummary summary) {
-        List<TestResult> failures = ofModel.stream().filter(context::fails).toList();
+            Series series, UserTests userTests, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
+        List<TestResult> failures = modelFailures.stream().filter(context::fails).toList();
         if (!failures.isEmpty() && target.request().failFast()) {
             summary.line(Topic.KERNEL, "not built, because of --fail-fast");
-            return summary.report(ofModel, context, "");
+            return summary.report(modelFailures, context, "");
         }
         failures.forEach(failure -> context.progress().decided(earlyVerdict(failure)));
         UserTests tests;
         LinuxRun run;
         try {
             BiFunction<Overlay, UserProgram, byte[]> compile =
-                    (version, program) -> programs(version, context).build(program);
+                    (version, program) -> programBuilder(version, context).build(program);
             List<CompiledProgram> selftests =
-                    Selftests.of(target.request().tree(), series, named.programs(), compile, summary);
-            tests = named.compile(programs(series.patched(), context), series.changes(), selftests);
-            run = start(series, ofModel, context, summary);
+                    Selftests.of(target.request().tree(), series, userTests.programs(), compile, summary);
+            tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), selftests);
+            run = start(series, modelFailures, context, summary);
         } catch (SetupException | Unsupported e) {
             if (failures.isEmpty()) {
                 throw e;
             }
             // Neither Ctrl-C nor a limit of this host takes back what the model has found.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.line(Topic.KERNEL, "not built: " + line));
-            return summary.report(ofModel, context, "");
+            return summary.report(modelFailures, context, "");
         }
         return run.check(tests);
     }
 
+    /** The line that announces a failure on the model while the kernels are still to be built. */
     private static String earlyVerdict(TestResult failure) {
         Path file = failure.counterexample();
         return "FAIL: " + failure.name() + ": " + failure.message() + (file == null ? "" : "; see " + file)
                 + "; the kernel check goes on";
     }
 
-    private LinuxRun start(Series series, List<TestResult> ofModel, RunContext context, KernelSummary summary) {
+    /** Builds the kernels unless that is done, and returns the run on them. */
+    private LinuxRun start(Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
         BuiltSeries built = kernels;
         if (built == null) {
             built = build(series, context);
         }
         summary.addNotes(buildNotes);
-        return new LinuxRun(Session.first(built, context, summary), guests, ofModel);
+        return new LinuxRun(Session.first(built, context, summary), guests, modelFailures);
     }
 
-    private static RuntimeException explained(SetupException e, RunContext context) {
+    /** Turns a failure to fetch or set up the tools into the exception that ends the command. */
+    private static RuntimeException asCommandError(SetupException e, RunContext context) {
         return context.stop().requested()
                 ? new Unsupported("INCONCLUSIVE: interrupted during setup")
                 : new BadInput(String.valueOf(e.getMessage()));
@@ -146,7 +160,7 @@ final class OpenSeries implements OpenKernel {
         return series;
     }
 
-    private static void describe(Series series, KernelSummary summary) {
+    private static void describeSeries(Series series, KernelSummary summary) {
         summary.namePatch(series.title());
         int patches = series.patches().size();
         String size = patches + (patches == 1 ? " patch" : " patches");
@@ -154,7 +168,8 @@ final class OpenSeries implements OpenKernel {
         series.notes().forEach(note -> summary.line(Topic.SERIES, note));
     }
 
-    private ProgramBuilder programs(Overlay version, RunContext context) {
+    /** The compiler of user programs and selftests for one version of the tree. */
+    private ProgramBuilder programBuilder(Overlay version, RunContext context) {
         return new ProgramBuilder(target.setup(), target.request().tree(), version, context.progress());
     }
 

@@ -9,13 +9,13 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The failures and coverage of all sessions on a series. Each stage of {@link LinuxRun} takes this value, and returns a
- * larger one.
+ * The test results and the coverage that have accumulated for a series. Each stage of {@link LinuxRun} takes this
+ * value, and returns a copy with its own results added. "The base" is the kernel without the series.
  *
  * @param ran the instructions that the patched kernel has run; never modified
  * @param ranOnBase the instructions that the base has run; never modified
- * @param samples programs that stand for the searches: the failing ones, and a few for each path through the patch
- * @param hits the transitions that ran changed code, from which another search can start
+ * @param samples a few programs that represent the searches: the failing ones, and some for each path through the patch
+ * @param hits the calls that ran changed code, each as the state that it leads to; another search can start from them
  * @param ofBase the failures that the base has shown
  */
 record SeriesResults(

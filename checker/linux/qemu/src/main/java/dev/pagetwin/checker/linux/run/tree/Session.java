@@ -18,11 +18,12 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The settings with which a series' kernels are booted and tested once. A check has one session for its first search,
- * and one for each further search.
+ * One round of booting and testing the kernels of a series, with its budget, settings and summary. A check has one
+ * session for its first search. Each further search, for deleted lines or with lockdep, gets a session of its own from
+ * {@link #further}.
  *
  * @param summary receives the results and the notes
- * @param attribution shared by all sessions of a command
+ * @param attribution collects the failures to bisect, for all sessions of a command
  */
 record Session(
         BuiltSeries kernels,
@@ -83,7 +84,11 @@ record Session(
         return KernelRun.run(target, runner, base == null ? null : base.runner(), context, summary, command);
     }
 
-    /** With a series, the lists of known bugs only tell when to ask the base harder. So those of all releases count. */
+    /**
+     * The files that list the known bugs of released kernels. Without patches, those of this kernel's release excuse a
+     * failure. With patches, the lists only make triage try harder to reproduce a failure on the base, so those of all
+     * releases are used.
+     */
     private List<Path> knownBugs() {
         return series().patches().isEmpty()
                 ? StockBaselines.ofSeries(kernels.patched().release())

@@ -14,7 +14,10 @@ import dev.pagetwin.checker.linux.triage.compare.Change;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
 import java.util.List;
 
-/** A failure or behaviour change, as a test for the kernels in the middle of a series. */
+/**
+ * The test of a bisection: tells whether a kernel from the middle of a series shows a given failure or behaviour
+ * change. As in {@code git bisect}, a kernel that shows it is bad.
+ */
 @FunctionalInterface
 interface Symptom {
     /**
@@ -25,6 +28,7 @@ interface Symptom {
      */
     Mark on(Runner kernel);
 
+    /** A kernel is bad if the program of a failure fails on it in the same way. */
     static Symptom ofFailure(Finding finding) {
         return kernel -> {
             // The program may also meet an unrelated bug of the base.
@@ -35,7 +39,10 @@ interface Symptom {
         };
     }
 
-    /** Only the reported value is bad. Another may come from a patch that a later one reverts. */
+    /**
+     * A kernel is bad if it gives the same changed value as the fully patched one. Any other value is good, since it
+     * may come from a patch that a later one reverts.
+     */
     static Symptom ofChange(Change change) {
         return kernel -> {
             String value = Change.valueOn(kernel.image(), change.counterexample());
@@ -45,7 +52,10 @@ interface Symptom {
         };
     }
 
-    /** A crash before any test, or an error of the executor that the base does not have. */
+    /**
+     * A kernel is bad if it crashes before any test, or if the executor (the test program in the guest) has an error at
+     * boot that it does not have on the unpatched kernel. A missing file does not count.
+     */
     static Symptom ofBoot(List<ExecutorError> ofBase) {
         return kernel -> {
             try {
@@ -60,6 +70,7 @@ interface Symptom {
         };
     }
 
+    /** A kernel is bad if it has lost or gained the same feature as the result {@code difference} reports. */
     static Symptom ofFeature(TestResult difference, Capabilities base) {
         return kernel -> badIf(showsAtBoot(difference, base, FeatureProbe.features(kernel)));
     }
@@ -68,7 +79,7 @@ interface Symptom {
         return shown ? Mark.BAD : Mark.GOOD;
     }
 
-    /** Whether a kernel that boots has a failure that needs no program. */
+    /** Whether {@code kernel} differs from {@code base} in the feature that {@code failure} is about. */
     static boolean showsAtBoot(TestResult failure, Capabilities base, Capabilities kernel) {
         return ComparisonEvidence.ofFeatures(base, kernel).stream()
                 .anyMatch(difference -> difference.test().equals(failure.name()));
