@@ -22,12 +22,31 @@ import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.IntStream;
 
-/** All that the sources of one search have learnt together. Not thread-safe. */
+/**
+ * The shared knowledge of one search, like the corpus of a coverage-guided fuzzer. The {@link Scheduler} adds the
+ * result of each job, and the {@link Source}s read the corpus to plan further jobs. Not thread-safe.
+ *
+ * <p>The unit of knowledge is a {@link Transition}: one system call, made in one state of memory. The corpus keeps the
+ * transitions for the report. A transition that was the first to do something, such as running new kernel code, also
+ * becomes an {@link Entry}, from which the sources derive new tests.
+ *
+ * <p>These words are used below:
+ *
+ * <ul>
+ *   <li>The <em>base</em> is the kernel without the patch under test.
+ *   <li>A <em>path</em> is the set of changed instructions and branch outcomes that a call ran; see {@link Reach}.
+ *   <li>A <em>plain</em> transition has no injected failure.
+ *   <li>An <em>idle</em> transition makes no call of its own. It stands for the many calls that build its state and
+ *       read the pages back.
+ *   <li>A <em>value</em> is one property of a start state, such as {@code folio=pmd}; see {@link Dimension}.
+ *   <li>A <em>private</em> failure may be a security bug, so no report may name the calls that lead to it.
+ * </ul>
+ */
 public final class Corpus {
-    /** Later transitions are only counted, unless they are of interest. */
-    private static final int MAX_KEPT = 300_000;
+    /** Once this many transitions are kept, a further one is kept only if it fails or differs from the base. */
+    private static final int MAX_KEPT_TRANSITIONS = 300_000;
 
-    /** Added to the rank of an idle transition: any difference in its many calls gives it a new path. */
+    /** Added to the rank of an idle transition. It covers many calls, so a new path is easy for it and says little. */
     private static final int IDLE_RANK_PENALTY = 2;
 
     /** How near a transition has come to the patch. */
@@ -39,46 +58,73 @@ public final class Corpus {
         FAR
     }
 
-    /** A transition that was the first to do something. The lower its rank, the more that matters. */
+    /**
+     * A transition that was the first to do something.
+     *
+     * @param rank how valuable that was: the position of its best {@link Novelty}, so 0 is the most valuable
+     */
     public record Entry(Transition transition, Distance distance, int rank) {}
 
-    /** A path through the patch, with the circumstances that make it count as another. */
+    /**
+     * A path through the patch. The same path counts as new if it is taken under other circumstances.
+     *
+     * @param differs whether the base had another result or other page states
+     * @param injected whether the call had an injected failure
+     */
     private record PathKey(int path, boolean differs, boolean idle, boolean injected) {}
 
     private final Kernels kernels;
     private final boolean indexing;
-    private final StartStates valid;
+    private final StartStates validStartStates;
     private final JobResult total = JobResult.empty();
+
+    /** The transitions for the report, each keyed by its state followed by its move. */
     private final Map<State, Transition> transitions = new LinkedHashMap<>();
+
+    /** The states after the transitions that have failed privately. */
     private final Set<State> failedPrivately = new HashSet<>();
+
     private final List<Entry> entries = new ArrayList<>();
     private final Map<PathKey, PathHistory> paths = new HashMap<>();
+
+    /** The names of the observables, such as counters, in which the kernel has differed from the base so far. */
     private final Set<String> differingObservables = new HashSet<>();
+
+    /** The instructions that the calls at each distance have run. */
     private final Map<Distance, BitSet> codeByDistance = new EnumMap<>(Distance.class);
-    private final Map<Call, Distance> distances = new HashMap<>();
 
-    /**
-     * Indexed by the id of a dimension's value: how many calls that can reach the patch were made with it, and how many
-     * took each path.
-     */
-    private final int[] tries = new int[Dimension.VALUES.size()];
+    private final Map<Call, Distance> nearestDistanceByCall = new HashMap<>();
 
-    private final Map<Integer, int[]> takenByPath = new HashMap<>();
-    private final BitSet inChangedFunctions = new BitSet();
-    private final BitSet ranPlainly = new BitSet();
+    /** For each value, by its id: how many calls that can reach the patch were made in a state with that value. */
+    private final int[] callsByValue = new int[Dimension.VALUES.size()];
+
+    /** For each path: how many of the calls in {@link #callsByValue} took that path. */
+    private final Map<Integer, int[]> callsByPathAndValue = new HashMap<>();
+
+    private final BitSet codeInChangedFunctions = new BitSet();
+
+    /** The changed instructions that plain transitions have run, not counting idle ones. */
+    private final BitSet changedCodeRunPlainly = new BitSet();
 
     private final Set<State> racedStates = new HashSet<>();
     private final DifferingStates differingStates = new DifferingStates();
-    private long stepsAtNewPath;
+
+    /** The steps of budget that were spent when a plain call last took a new path through the patch. */
+    private long stepsAtLastNewPath;
+
     private boolean enteredChangedFunction;
-    private boolean hit;
+    private boolean plainCallRanPatch;
     private boolean changesBehaviour;
 
-    /** A search that is {@code indexing} wants only the code that calls run. */
+    /**
+     * Creates an empty corpus.
+     *
+     * @param indexing whether the search builds an {@link Index}, and so needs only the code that each call runs
+     */
     public Corpus(Kernels kernels, boolean indexing) {
         this.kernels = kernels;
         this.indexing = indexing;
-        this.valid = new StartStates(kernels.features());
+        this.validStartStates = new StartStates(kernels.features());
     }
 
     public boolean indexing() {
@@ -87,7 +133,7 @@ public final class Corpus {
 
     /** The valid start states of the kernel under test. */
     public StartStates valid() {
-        return valid;
+        return validStartStates;
     }
 
     /** The instructions that the calls of transitions have run. */
@@ -132,11 +178,12 @@ public final class Corpus {
         }
     }
 
+    /** Stores a transition. If the same move was made in the same state before, the result that says more is kept. */
     private void keepForReport(Transition transition) {
         if (transition.result() == Result.FAILED_PRIVATELY) {
             failedPrivately.add(transition.after());
         }
-        if (transitions.size() < MAX_KEPT || transition.hasDifferences() || transition.failed()) {
+        if (transitions.size() < MAX_KEPT_TRANSITIONS || transition.hasDifferences() || transition.failed()) {
             transitions.merge(
                     transition.from().then(transition.move()),
                     transition,
@@ -151,14 +198,15 @@ public final class Corpus {
         return transition.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
     }
 
+    /** Updates what is known about how near calls have come to the patch. */
     private void recordReach(Transition transition, Distance distance, Code executed) {
         if (!transition.hasDifferences()) {
-            distances.merge(transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+            nearestDistanceByCall.merge(transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (!transition.idle() && transition.plain()) {
-            executed.within(kernels.patch().changed()).addTo(ranPlainly);
+            executed.within(kernels.patch().changed()).addTo(changedCodeRunPlainly);
         }
-        hit |= transition.ranPatch() && transition.plain();
+        plainCallRanPatch |= transition.ranPatch() && transition.plain();
         enteredChangedFunction |= !transition.idle() && distance != Distance.FAR;
         changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
     }
@@ -169,14 +217,19 @@ public final class Corpus {
             return;
         }
         for (Dimension.Value value : transition.from().start().values()) {
-            tries[value.id()]++;
+            callsByValue[value.id()]++;
             if (distance != Distance.FAR) {
-                takenWith(transition)[value.id()]++;
+                callsOnPathOf(transition)[value.id()]++;
             }
         }
     }
 
-    /** Returns all that is new about a transition. Away from the patch, only new code counts. */
+    /**
+     * Records a transition, and returns all that is new about it. For a transition that neither enters a changed
+     * function nor differs from the base, only new code counts.
+     *
+     * @param newCode whether the call ran an instruction that no call at the same distance had run
+     */
     private Set<Novelty> recordNovelties(Transition transition, Code executed, boolean newCode) {
         Reach reach = transition.reach();
         if (reach.context() == 0 && !transition.ranPatch() && !transition.hasDifferences()) {
@@ -187,22 +240,22 @@ public final class Corpus {
                 reach.differs(),
                 transition.idle(),
                 transition.move().injected());
-        Set<Novelty> found =
+        Set<Novelty> novelties =
                 paths.computeIfAbsent(key, absent -> new PathHistory()).add(transition);
-        if (found.contains(Novelty.NEW_PATH) && transition.ranPatch() && !transition.idle() && transition.plain()) {
-            stepsAtNewPath = total.steps();
+        if (novelties.contains(Novelty.NEW_PATH) && transition.ranPatch() && !transition.idle() && transition.plain()) {
+            stepsAtLastNewPath = total.steps();
         }
         for (Behaviour.Difference difference : transition.differences()) {
             if (differingObservables.add(difference.observable().name())) {
-                found.add(Novelty.NEW_PATH);
+                novelties.add(Novelty.NEW_PATH);
                 differingStates.addFirstOfObservable(transition.after());
             }
         }
         if (newCode) {
-            boolean nearPatch = executed.within(kernels.patch().functions()).addTo(inChangedFunctions);
-            found.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
+            boolean nearPatch = executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
+            novelties.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
-        return found;
+        return novelties;
     }
 
     /** The states in which the kernels differ. */
@@ -216,15 +269,21 @@ public final class Corpus {
     }
 
     /**
-     * The greatest distance that is worth work. Code for errors and races does not run by itself, so a call that
-     * enters its function counts until plain calls have run each changed instruction. Any call counts while a changed
-     * function has not run.
+     * Returns the greatest distance from the patch at which entries are still worth further tests. The search narrows
+     * in three stages:
+     *
+     * <ol>
+     *   <li>{@code FAR} while some changed function has not run, since any call might lead there.
+     *   <li>{@code NEAR} while plain calls have not run some changed instruction. That may be code for errors or races,
+     *       which a call that enters the function reaches with an injected failure or a racing call.
+     *   <li>{@code HIT} after that.
+     * </ol>
      */
     public Distance maxUsefulDistance() {
         if (!enteredChangedFunction || !eachChangedFunctionRan()) {
             return Distance.FAR;
         }
-        return kernels.patch().changed().missingIn(ranPlainly) > 0 ? Distance.NEAR : Distance.HIT;
+        return kernels.patch().changed().missingIn(changedCodeRunPlainly) > 0 ? Distance.NEAR : Distance.HIT;
     }
 
     private boolean eachChangedFunctionRan() {
@@ -239,24 +298,26 @@ public final class Corpus {
 
     /** The nearest that such a move has come to the patch, in any state. */
     public Distance distance(Move move) {
-        return distances.getOrDefault(move.kind(), Distance.FAR);
+        return nearestDistanceByCall.getOrDefault(move.kind(), Distance.FAR);
     }
 
     /**
-     * An estimate of the chance that a transition keeps its path if its start state gets another value. It may exceed
-     * 1.
+     * Estimates the chance that a transition still takes its path if its start state gets the value {@code other}. The
+     * estimate is the rate at which calls took the path with that value, divided by the rate with the transition's own
+     * value of the same dimension. It may exceed 1.
      */
     public double keepsPath(Transition transition, Dimension.Value other) {
-        int[] taken = takenWith(transition);
-        int own = transition.from().start().values().get(other.dimension()).id();
+        int[] callsOnPath = callsOnPathOf(transition);
+        int ownId = transition.from().start().values().get(other.dimension()).id();
         // The added constants make the estimate 1 for a value that has not been tried.
-        double rateWithOwnValue = (taken[own] + 1.0) / (tries[own] + 1);
-        double expected = tries[other.id()] * rateWithOwnValue;
-        return (taken[other.id()] + 0.5) / (expected + 0.5);
+        double rateWithOwnValue = (callsOnPath[ownId] + 1.0) / (callsByValue[ownId] + 1);
+        double expected = callsByValue[other.id()] * rateWithOwnValue;
+        return (callsOnPath[other.id()] + 0.5) / (expected + 0.5);
     }
 
-    private int[] takenWith(Transition transition) {
-        return takenByPath.computeIfAbsent(transition.reach().path(), absent -> new int[tries.length]);
+    /** Returns the counts, by value id, of the calls that took the same path as a transition. */
+    private int[] callsOnPathOf(Transition transition) {
+        return callsByPathAndValue.computeIfAbsent(transition.reach().path(), absent -> new int[callsByValue.length]);
     }
 
     /** Whether a move has been made in a state. */
@@ -266,17 +327,17 @@ public final class Corpus {
 
     /** Whether a transition has run the patch without an injected failure. */
     public boolean hit() {
-        return hit;
+        return plainCallRanPatch;
     }
 
-    /** Whether a transition that ran the patch differs from the base. That is not confirmed yet. */
+    /** Whether a transition that ran the patch differs from the base. The difference may still prove to be noise. */
     public boolean changesBehaviour() {
         return changesBehaviour;
     }
 
-    /** Whether a plain call has taken a new path through the patch in the last third of the search. */
+    /** Whether a plain call has taken a new path through the patch in the last third of the steps spent so far. */
     public boolean findsNewPaths() {
-        return 3 * stepsAtNewPath > 2 * total.steps();
+        return 3 * stepsAtLastNewPath > 2 * total.steps();
     }
 
     /** Whether the calls that lead to a state may show a security bug. */
@@ -284,7 +345,9 @@ public final class Corpus {
         return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
     }
 
-    /** How many transitions differ from the base, and cannot be shown. */
+    /**
+     * Counts the transitions that differ from the base, but must not be shown because they follow a private failure.
+     */
     public long privateDifferences() {
         return transitions.values().stream()
                 .filter(transition -> !transition.differences().isEmpty() && isPrivate(transition.after()))

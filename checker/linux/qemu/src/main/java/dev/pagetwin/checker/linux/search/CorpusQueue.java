@@ -14,15 +14,31 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides which transition of the corpus a source works on next. Every other turn goes to the part of the patch that
- * has had the fewest turns. Otherwise a hunk that most calls run would crowd out a rare one.
+ * Decides which transition of the {@link Corpus} a {@link Source} derives its next test from. Each source has a queue
+ * of its own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
+ *
+ * <p>The queue alternates between two ways to choose:
+ *
+ * <ol>
+ *   <li>It takes the most promising of all transitions, which is the one with the lowest {@link #penalty}.
+ *   <li>It finds the {@link Group} that has had the fewest turns, and takes the most promising transition of that
+ *       group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
+ * </ol>
+ *
+ * <p>Transitions that are further from the patch than {@link Corpus#maxUsefulDistance} get no turn.
  */
 public final class CorpusQueue {
-    /** Programs of fewer steps count as equally cheap. */
+    /** Programs that cost fewer steps of the budget than this count as equally cheap. */
     private static final int CHEAP_STEPS = 8;
 
-    /** The terms of an item's {@link #penalty}. The distance from the patch outweighs all else. */
-    private static final int PER_DISTANCE = Short.MAX_VALUE, IF_UNCHECKED = 2, IF_BASE_DIFFERS = -2;
+    /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
+    private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
+
+    /** The penalty for a program whose results the specification does not judge. */
+    private static final int PENALTY_IF_UNCHECKED = 2;
+
+    /** The bonus for a transition in which the unpatched kernel behaves otherwise. */
+    private static final int PENALTY_IF_BASE_DIFFERS = -2;
 
     /** A transition, and how many turns it has had before. */
     public record Turn(Transition transition, int earlier) {}
@@ -37,8 +53,10 @@ public final class CorpusQueue {
     /** The transitions that ran one of the {@link Reach#sites}. */
     private record AtSite(int site) implements Group {}
 
+    /** The transitions that have the same {@link Reach#path} through the patch. */
     private record OnPath(Distance distance, int path) implements Group {}
 
+    /** An entry of the corpus, with the groups that it belongs to and the number of turns that it has had. */
     private static final class Item {
         final Corpus.Entry entry;
         final List<Group> groups;
@@ -63,8 +81,11 @@ public final class CorpusQueue {
     private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
     private final Map<Group, Integer> turnsByGroup = new HashMap<>();
     private final int[] turnsByCallType = new int[CallType.values().length];
+
+    /** How many entries of the corpus this queue has seen. */
     private int entriesRead;
-    private boolean groupHasTurn;
+
+    private boolean choosesByGroupNext;
 
     /**
      * A queue that gives each wanted transition up to {@code maxTurns} turns. {@code wanted} is asked once for each
@@ -137,11 +158,14 @@ public final class CorpusQueue {
                 .count();
     }
 
+    /**
+     * Gives a turn to the best transition that {@code fits}. Returns null if the candidates of this turn include none.
+     */
     private @Nullable Turn takeTurn(Predicate<Transition> fits) {
         readNewEntries();
         Distance limit = corpus.maxUsefulDistance();
-        List<Item> candidates = groupHasTurn ? leastServedGroup(limit) : items;
-        groupHasTurn = !groupHasTurn;
+        List<Item> candidates = choosesByGroupNext ? leastServedGroup(limit) : items;
+        choosesByGroupNext = !choosesByGroupNext;
         Item best = candidates.stream()
                 .filter(item -> item.isWithin(limit) && fits.test(item.entry.transition()))
                 .min(Comparator.comparingInt(this::penalty))
@@ -154,6 +178,10 @@ public final class CorpusQueue {
         return turn;
     }
 
+    /**
+     * Returns the members of the group within {@code limit} that has had the fewest turns, or all items if there is no
+     * such group.
+     */
     private List<Item> leastServedGroup(Distance limit) {
         List<Item> leastServed = items;
         int fewestTurns = Integer.MAX_VALUE;
@@ -168,6 +196,7 @@ public final class CorpusQueue {
         return leastServed;
     }
 
+    /** Counts a turn for an item, its groups and its type of call. Removes the item after its last turn. */
     private void countTurn(Item item) {
         item.groups.forEach(group -> turnsByGroup.merge(group, 1, Integer::sum));
         turnsByCallType[item.entry.transition().move().type().ordinal()]++;
@@ -203,24 +232,32 @@ public final class CorpusQueue {
     }
 
     /**
-     * The item with the least penalty comes first. These weigh the same: one rank, one earlier turn, one more call,
-     * twice the cost, and twice the turns for its type of call.
+     * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
+     *
+     * <ul>
+     *   <li>each rank of the entry;
+     *   <li>each turn that the item has had;
+     *   <li>each earlier call in its state, which is 2 in {@link Transition#size};
+     *   <li>each doubling of the cost of its program;
+     *   <li>each doubling of the turns that its type of call has had.
+     * </ul>
      */
     private int penalty(Item item) {
         Transition transition = item.entry.transition();
-        int penalty = PER_DISTANCE * item.entry.distance().ordinal() + item.entry.rank() + item.turns + item.size / 2;
-        penalty += doublings(transition.steps() / CHEAP_STEPS);
-        penalty += doublings(turnsByCallType[transition.move().type().ordinal()]);
+        int penalty = PENALTY_PER_DISTANCE * item.entry.distance().ordinal() + item.entry.rank() + item.turns + item.size / 2;
+        penalty += bitLength(transition.steps() / CHEAP_STEPS);
+        penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
         if (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED)) {
-            penalty += IF_UNCHECKED;
+            penalty += PENALTY_IF_UNCHECKED;
         }
         if (transition.reach().differs()) {
-            penalty += IF_BASE_DIFFERS;
+            penalty += PENALTY_IF_BASE_DIFFERS;
         }
         return penalty;
     }
 
-    private static int doublings(int ratio) {
+    /** A rough binary logarithm: 0 for 0, 1 for 1, 2 for 2 and 3, and so on. */
+    private static int bitLength(int ratio) {
         return Integer.SIZE - Integer.numberOfLeadingZeros(ratio);
     }
 }

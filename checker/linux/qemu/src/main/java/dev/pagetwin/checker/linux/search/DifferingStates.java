@@ -20,32 +20,44 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The states in which the two kernels differ, in the order in which the search goes on from them. There are far more
- * than a budget can follow. So a difference that has grown comes first, and then one that has met a new fact about its
- * pages.
+ * A priority queue of the states in which the patched kernel differs from the base, the kernel without the patch.
+ *
+ * <p>A difference, such as a page flag that only one kernel sets, is not yet a bug. To find out whether it does harm,
+ * the search <em>follows</em> the state: it makes further calls there, and reads the pages back. If the pages still
+ * differ after such a call, the new state is queued too. The calls made since the kernels first differed are a
+ * <em>chain</em>. A <em>turn</em> is one job that follows one state.
+ *
+ * <p>There are far more such states than a budget can follow, so they are ordered by what is new about them; see
+ * {@link Rank}. A difference is described by the <em>facts</em> about the pages, such as a flag, that only one of the
+ * kernels has.
+ *
+ * <p>A second queue has the same states for the checks of the paging rules, which are the rules on reclaim and mlock.
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
-    private static final int MAX_CALLS = 8;
+    private static final int MAX_CHAIN_CALLS = 8;
 
-    /** The terms of a differing state's penalty, beside which each call of its chain counts 1. */
-    private static final int PER_RANK = 2, PER_TURN = 4;
+    /** The penalty of a state for each {@link Rank}. For comparison, each call of its chain adds 1. */
+    private static final int PENALTY_PER_RANK = 2;
 
-    /** So many unusual values of the start state count like a call. Each may hide the harm. */
+    /** Added to a state's penalty for each turn that it has had. */
+    private static final int PENALTY_PER_TURN = 4;
+
+    /** This many non-default values of the start state add 1 to the penalty, since each may mask the harm. */
     private static final int VALUES_PER_CALL = 4;
 
-    /** Programs of fewer steps count as equally cheap. */
+    /** Each doubling of a program's cost, from this many steps of the budget, adds 1 to the penalty. */
     private static final int CHEAP_STEPS = 8;
 
     /** What a differing state was the first to show. The most promising comes first. */
     private enum Rank {
-        /** These facts differ, and no others. */
+        /** No earlier state differed in exactly these facts. */
         NEW_DIFFERENCE,
         /** A known difference, with a further fact about the pages. */
         NEW_FACT,
         /** A known difference, with another value of the start state. */
         NEW_VALUE,
-        /** Only the whole pair of states is new. */
+        /** Only the combination of the VMAs and the pages of both kernels is new. */
         NEW_PAIR
     }
 
@@ -58,7 +70,11 @@ public final class DifferingStates {
      */
     public record DifferingState(State state, List<String> differing, int calls, boolean isFirst) {}
 
-    /** A differing state in the queue. The least penalty comes first, and of equal ones the older. */
+    /**
+     * A differing state in the queue. The lowest penalty comes first.
+     *
+     * @param number the order of arrival, which breaks ties in favour of the older state
+     */
     private record Waiting(DifferingState candidate, int penalty, int number) {}
 
     private final Queue<Waiting> waiting =
@@ -67,44 +83,59 @@ public final class DifferingStates {
     /** The states whose turn is still running. A turn may find better states, so the next one waits for it. */
     private final Map<State, Waiting> running = new HashMap<>();
 
-    /** A state that has yet to be held to the paging rules. The best rank comes first, and of equal ones the older. */
-    private record Unjudged(State state, Rank rank, int number) {}
+    /**
+     * A state in the queue for the paging rules. The best rank comes first, and then the lower {@code number}, the
+     * older state.
+     */
+    private record AwaitingPagingRules(State state, Rank rank, int number) {}
 
-    private final Queue<Unjudged> unjudged =
-            new PriorityQueue<>(Comparator.comparing(Unjudged::rank).thenComparingInt(Unjudged::number));
+    private final Queue<AwaitingPagingRules> awaitingPagingRules =
+            new PriorityQueue<>(Comparator.comparing(AwaitingPagingRules::rank).thenComparingInt(AwaitingPagingRules::number));
     private final Set<State> queuedForPagingRules = new HashSet<>();
 
     private final Map<State, DifferingState> byState = new HashMap<>();
-    private final Set<List<Object>> seen = new HashSet<>();
+    /** A feature, such as a fact or a value of the start state, that has occurred with a difference. */
+    private record SeenFeature(List<String> differing, String feature) {}
+
+    private final Set<SeenFeature> seenFeatures = new HashSet<>();
     private final List<DifferingState> causes = new ArrayList<>();
-    private final Map<List<String>, Set<Move>> acting = new HashMap<>();
+
+    /** For each difference, the moves that have turned it into another one. */
+    private final Map<List<String>, Set<Move>> movesByChangedDifference = new HashMap<>();
+
     private final Set<State> followed = new HashSet<>();
-    private final Set<State> chains = new HashSet<>();
+
+    /** The states after the calls that have followed a differing state. */
+    private final Set<State> chainEnds = new HashSet<>();
+
     private int longestChain;
 
-    /** Adds a state whose pages differ, unless an earlier one had the same pages on both kernels. */
+    /**
+     * Queues a state whose pages differ, unless nothing about it is new. A state at the end of a chain of full length
+     * is only queued for the paging rules.
+     */
     void add(PageDifference difference) {
         State state = difference.after();
         DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
         if (earlier != null && !earlier.differing.equals(difference.differing())) {
-            acting.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
+            movesByChangedDifference.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
                     .add(state.last());
         }
         int calls = earlier == null ? 0 : earlier.calls + 1;
-        if (calls >= MAX_CALLS) {
+        if (calls >= MAX_CHAIN_CALLS) {
             queueForPagingRules(state, Rank.NEW_PAIR);
             return;
         }
-        Rank rank = rank(difference);
+        Rank rank = recordAndRank(difference);
         if (rank == null) {
             return;
         }
         queueForPagingRules(state, rank);
         DifferingState candidate =
                 new DifferingState(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
-        int cost = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
-        int unusual = state.start().unusual().size() / VALUES_PER_CALL;
-        add(candidate, PER_RANK * rank.ordinal() + calls + cost + unusual);
+        int costPenalty = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
+        int unusualValuesPenalty = state.start().unusual().size() / VALUES_PER_CALL;
+        add(candidate, PENALTY_PER_RANK * rank.ordinal() + calls + costPenalty + unusualValuesPenalty);
         if (calls == 0 && rank.compareTo(Rank.NEW_FACT) <= 0) {
             causes.add(candidate);
         }
@@ -112,23 +143,24 @@ public final class DifferingStates {
 
     private void queueForPagingRules(State state, Rank rank) {
         if (queuedForPagingRules.add(state)) {
-            unjudged.add(new Unjudged(state, rank, queuedForPagingRules.size()));
+            awaitingPagingRules.add(new AwaitingPagingRules(state, rank, queuedForPagingRules.size()));
         }
     }
 
-    /** Takes the next state whose pages differ, to hold it to the paging rules. Returns null if none is waiting. */
+    /** Takes the next state to check against the paging rules. Returns null if none is waiting. */
     public @Nullable State nextForPagingRules() {
-        Unjudged next = unjudged.poll();
+        AwaitingPagingRules next = awaitingPagingRules.poll();
         return next == null ? null : next.state;
     }
 
     /** The number of states that {@link #nextForPagingRules} has yet to return. */
     public long waitingForPagingRules() {
-        return unjudged.size();
+        return awaitingPagingRules.size();
     }
 
     /**
-     * Adds the first state in which some observable differs. A VMA's flags may reach the pages only with a later call.
+     * Queues the first state in which some observable differs, even if its pages agree. A wrong flag of a VMA, for
+     * example, may reach the pages only with a later call.
      */
     void addFirstOfObservable(State state) {
         add(new DifferingState(state, List.of(), 0, /* isFirst= */ true), 0);
@@ -140,8 +172,11 @@ public final class DifferingStates {
         }
     }
 
-    /** Remembers all that is new about a difference. Returns null if nothing is. */
-    private @Nullable Rank rank(PageDifference difference) {
+    /**
+     * Records the features of a difference, and returns the best rank that has a new feature. Returns null if none is
+     * new.
+     */
+    private @Nullable Rank recordAndRank(PageDifference difference) {
         List<String> differing = difference.differing();
         Map<Rank, List<?>> features = Map.of(
                 Rank.NEW_DIFFERENCE, List.of(differing),
@@ -151,7 +186,7 @@ public final class DifferingStates {
         Rank best = null;
         for (Rank rank : Rank.values()) {
             for (Object feature : features.getOrDefault(rank, List.of())) {
-                if (seen.add(List.of(differing, String.valueOf(feature))) && best == null) {
+                if (seenFeatures.add(new SeenFeature(differing, String.valueOf(feature))) && best == null) {
                     best = rank;
                 }
             }
@@ -159,19 +194,23 @@ public final class DifferingStates {
         return best;
     }
 
-    /** The differing states whose last call has made the pages differ, in a way that was new. The list only grows. */
+    /**
+     * Returns the states whose last call first made the pages differ, with a new difference or a new fact. The list
+     * only grows.
+     */
     public List<DifferingState> causes() {
         return causes;
     }
 
-    /** The calls that have turned a difference into another one. They depend on the state that differs. */
+    /** Returns the moves that have turned this difference into another one, and so are known to depend on it. */
     public Set<Move> actingOn(List<String> differing) {
-        return acting.getOrDefault(differing, Set.of());
+        return movesByChangedDifference.getOrDefault(differing, Set.of());
     }
 
     /**
-     * Gives the most promising differing state a turn. It then waits for its next one, unless it had no call left or
-     * its pages agree.
+     * Plans a turn for the most promising state. The state returns to the queue at {@link #endTurn}, with a higher
+     * penalty. A state leaves the queue for good when it has no call left, or after one turn if its pages do not
+     * differ.
      *
      * @param calls chooses the calls of a turn
      * @return null if no differing state has a call left
@@ -184,14 +223,14 @@ public final class DifferingStates {
                 continue;
             }
             if (!candidate.differing.isEmpty()) {
-                running.put(candidate.state, new Waiting(candidate, next.penalty + PER_TURN, next.number));
+                running.put(candidate.state, new Waiting(candidate, next.penalty + PENALTY_PER_TURN, next.number));
             }
             return new Plan(candidate.state, moves, Checks.FOLLOW);
         }
         return null;
     }
 
-    /** Lets a differing state wait for its next turn, if it has had one. */
+    /** Puts a state back into the queue after its turn. Does nothing if it has no running turn. */
     public void endTurn(State state) {
         Waiting ended = running.remove(state);
         if (ended != null) {
@@ -207,7 +246,7 @@ public final class DifferingStates {
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
             if (candidate != null && isReadBack && transition.plain() && !transition.idle()) {
                 followed.add(candidate.state);
-                chains.add(transition.after());
+                chainEnds.add(transition.after());
                 longestChain = Math.max(longestChain, candidate.calls + 1);
             }
         }
@@ -225,7 +264,7 @@ public final class DifferingStates {
 
     /** The number of calls that have gone on from a differing state, each with its read-back. */
     public long chains() {
-        return chains.size();
+        return chainEnds.size();
     }
 
     /** The most calls that a chain has made after the kernels first differed, without the read-back. */

@@ -32,15 +32,20 @@ public interface Engine extends AutoCloseable {
     @Override
     void close();
 
-    /** Runs jobs in this process. The caller is one of the threads, so its own work needs no further VM. */
+    /**
+     * Runs jobs on threads of this process, each with a {@link Worker} of its own. The thread that calls {@link #take}
+     * runs jobs too, so a search with one thread needs only the VMs that this thread has.
+     */
     final class Threads implements Engine {
         private final Deque<FutureTask<JobResult>> pending = new ArrayDeque<>();
         private final AtomicBoolean closed;
         private final Map<Thread, Worker> workers = new ConcurrentHashMap<>();
         private final Function<Thread, Worker> newWorker;
+
+        /** The threads other than the caller's, or null if there are none. */
         private final @Nullable ExecutorService helpers;
 
-        /** The steps that the caller has yet to take alone. */
+        /** The steps of the budget that the caller's thread has yet to run before the helpers start. */
         private long stepsAlone;
 
         public Threads(Kernels kernels, int threads, Stop stop) {
@@ -50,9 +55,9 @@ public interface Engine extends AutoCloseable {
         /** The other threads start after {@code stepsAlone} steps, since each has to boot guests of its own. */
         public Threads(Kernels kernels, int threads, long stepsAlone, Stop stop) {
             this.stepsAlone = stepsAlone;
-            AtomicBoolean ended = new AtomicBoolean();
-            this.closed = ended;
-            this.newWorker = thread -> new Worker(kernels, () -> ended.get() || stop.requested());
+            AtomicBoolean closedFlag = new AtomicBoolean();
+            this.closed = closedFlag;
+            this.newWorker = thread -> new Worker(kernels, () -> closedFlag.get() || stop.requested());
             this.helpers = threads > 1 ? Executors.newFixedThreadPool(threads - 1) : null;
         }
 
@@ -61,10 +66,10 @@ public interface Engine extends AutoCloseable {
             FutureTask<JobResult> task = new FutureTask<>(() ->
                     workers.computeIfAbsent(Thread.currentThread(), newWorker).run(job));
             pending.add(task);
-            offer(task);
+            offerToHelpers(task);
         }
 
-        private void offer(FutureTask<JobResult> task) {
+        private void offerToHelpers(FutureTask<JobResult> task) {
             if (helpers != null && stepsAlone <= 0) {
                 helpers.execute(task);
             }
@@ -87,7 +92,7 @@ public interface Engine extends AutoCloseable {
                 JobResult result = pending.remove().get();
                 if (stepsAlone > 0) {
                     stepsAlone -= result.steps();
-                    pending.forEach(this::offer);
+                    pending.forEach(this::offerToHelpers);
                 }
                 return result;
             } catch (ExecutionException | InterruptedException e) {

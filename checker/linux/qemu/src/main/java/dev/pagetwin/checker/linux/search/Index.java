@@ -11,16 +11,27 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The cheapest transition for each path through each function of a base kernel. It is a function of that kernel and a
- * budget, so it can be cached. It comes close to bugs of released kernels, and is private.
+ * For each function of a base kernel, the cheap tests that are known to enter it. The check of a patch looks up the
+ * changed functions here, so that it need not search for calls that reach them. {@link IndexBuilder} makes the index.
+ *
+ * <p>An index depends only on the base and a budget, so it is cached. It may hold programs that come close to bugs of
+ * released kernels, so it is kept private.
  *
  * @param programs each a {@link State} whose last move is the call
- * @param passing the positions of the counterexamples that the base passes. Their names depend on the directory
+ * @param passing the saved counterexamples that the base passes, as positions in the list of all counterexamples. Names
+ *     are not stored, since they depend on the directory
+ * @param rows one for each function that some test enters
  * @param failures the failures of the base, one for each title
  */
 public record Index(List<String> programs, int[] passing, List<Row> rows, List<Finding> failures) {
 
-    /** The numbers of the programs that enter a function. The first ones together run all that any of them does. */
+    /**
+     * The tests that enter one function.
+     *
+     * @param programs positions in {@link Index#programs}. The first few together cover all that any of them runs in
+     *     the function
+     * @param counterexamples positions in {@link Index#passing}: one counterexample for each path through the function
+     */
     public record Row(KernelFunction function, int[] programs, int[] counterexamples) {}
 
     /**

@@ -21,13 +21,34 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
-/** Collects the results of a search of the base, and makes an {@link Index} of them. */
+/**
+ * Builds an {@link Index} from the results of a search of the base, the kernel without the patch.
+ *
+ * <p>The code that each test ran is split by kernel function. The instructions that a test ran within one function are
+ * its <em>path</em> through that function. For each path, the builder keeps:
+ *
+ * <ul>
+ *   <li>the cheapest transition that took it;
+ *   <li>if the path ran new code, each transition with a new <em>feature</em>, which is a value of the start state or a
+ *       type of call. The cheapest state alone might mask a bug, or the bug might depend on the caller;
+ *   <li>the first saved counterexample that took it.
+ * </ul>
+ */
 public final class IndexBuilder implements Scheduler.Listener {
-    /** Further paths through a function count only if they run new instructions. */
+    /** Once a function has this many paths, a further one is kept only if it runs new instructions. */
     private static final int MAX_PATHS = 64;
 
-    /** A plain call that the specification judges is worth more than any saving of steps. */
-    private static final long IDLE_COST = 4L << 32, INJECTED_COST = 2L << 32, UNCHECKED_COST = 1L << 32;
+    /**
+     * The added cost of a transition that the specification does not judge. It exceeds any real number of steps, so a
+     * judged transition always counts as cheaper.
+     */
+    private static final long UNCHECKED_COST = 1L << 32;
+
+    /** The added cost of a transition with an injected failure. */
+    private static final long INJECTED_COST = 2 * UNCHECKED_COST;
+
+    /** The added cost of an idle transition, which has no call of its own. */
+    private static final long IDLE_COST = 4 * UNCHECKED_COST;
 
     /**
      * A transition that the index may keep.
@@ -62,10 +83,7 @@ public final class IndexBuilder implements Scheduler.Listener {
             this.cheapest = first;
         }
 
-        /**
-         * The cheapest state may hide the harm of a patch, or the patch may depend on its caller. So others are kept
-         * too.
-         */
+        /** Keeps a candidate if it has a feature that is new on this path, and the path has run new code. */
         void keepIfNewFeature(Candidate candidate) {
             int known = features.cardinality();
             features.or(candidate.features);
@@ -76,7 +94,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     }
 
     /** The tests that have entered one function. The keys are values of {@link Code#path}. */
-    private static final class Visitors {
+    private static final class FunctionTests {
         final Map<Integer, FunctionPath> paths = new LinkedHashMap<>();
 
         /** The first counterexample on each path, as a position among the passing ones. */
@@ -87,10 +105,18 @@ public final class IndexBuilder implements Scheduler.Listener {
     private final int[] functionStarts;
     private final Progress progress;
     private final Stop stop;
-    private final SortedMap<Integer, Visitors> visitorsByFunction = new TreeMap<>();
-    private final List<String> passing = new ArrayList<>();
+
+    /** The key is a position in {@link #functions}. */
+    private final SortedMap<Integer, FunctionTests> testsByFunction = new TreeMap<>();
+
+    /** The names of the counterexamples that the base has passed. */
+    private final List<String> passingCounterexamples = new ArrayList<>();
+
     private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
+
+    /** The instructions that transitions have run, not counting idle ones. */
     private final BitSet ranByCalls = new BitSet();
+
     private final BitSet ranByAnyTransition = new BitSet();
 
     /** {@code functions} are all functions of the base, in ascending order. */
@@ -120,29 +146,29 @@ public final class IndexBuilder implements Scheduler.Listener {
         for (JobResult.Made tested : result.transitions()) {
             if (!tested.transition().failed()) {
                 Candidate candidate = Candidate.of(tested.transition());
-                forEachFunction(tested.code(), (visitors, code) -> add(visitors.paths, code, candidate));
+                forEachFunction(tested.code(), (tests, code) -> add(tests.paths, code, candidate));
             }
         }
         for (JobResult.Replayed file : result.replayed()) {
             if (file.end() == ReplayEnd.COMPLETED) {
                 forEachFunction(
                         file.code(),
-                        (visitors, code) -> visitors.counterexamples.putIfAbsent(code.path(), passing.size()));
-                passing.add(file.name());
+                        (tests, code) -> tests.counterexamples.putIfAbsent(code.path(), passingCounterexamples.size()));
+                passingCounterexamples.add(file.name());
             }
         }
         return 0;
     }
 
-    /** Splits code by function, and passes each part on with the visitors of its function. */
-    private void forEachFunction(Code code, BiConsumer<Visitors, Code> action) {
+    /** Splits code by function, and passes each part to {@code action}, with the tests of its function. */
+    private void forEachFunction(Code code, BiConsumer<FunctionTests, Code> action) {
         int[] bounds = code.bounds();
         int function = 0;
         for (int i = 0; i < bounds.length; i += 2) {
             function = Math.max(function, functionAt(bounds[i]));
             while (function < functions.size() && functionStarts[function] < bounds[i + 1]) {
-                Visitors visitors = visitorsByFunction.computeIfAbsent(function, absent -> new Visitors());
-                action.accept(visitors, functions.get(function).partOf(code));
+                FunctionTests tests = testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
+                action.accept(tests, functions.get(function).partOf(code));
                 function++;
             }
         }
@@ -151,9 +177,14 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** The position of the last function that starts at or before an instruction, or -1. */
     private int functionAt(int instruction) {
         int found = Arrays.binarySearch(functionStarts, instruction);
-        return found >= 0 ? found : ~found - 1;
+        if (found >= 0) {
+            return found;
+        }
+        int insertionPoint = -found - 1;
+        return insertionPoint - 1;
     }
 
+    /** Records that a candidate ran {@code code}, which lies within the function that {@code paths} belongs to. */
     private void add(Map<Integer, FunctionPath> paths, Code code, Candidate candidate) {
         FunctionPath path = paths.get(code.path());
         if (path == null) {
@@ -178,9 +209,12 @@ public final class IndexBuilder implements Scheduler.Listener {
         return candidate.idle ? isNew : code.addTo(ranByCalls);
     }
 
-    /** The cheapest program of each path, those with new code first, and then the others. */
-    private static List<State> programsOf(Visitors visitors) {
-        List<FunctionPath> paths = new ArrayList<>(visitors.paths.values());
+    /**
+     * Returns the programs kept for a function. First comes the cheapest program of each path, beginning with the paths
+     * that ran new code. Then come the programs with new features, one from each path in turn.
+     */
+    private static List<State> programsOf(FunctionTests tests) {
+        List<FunctionPath> paths = new ArrayList<>(tests.paths.values());
         paths.sort(Comparator.comparing((FunctionPath path) -> !path.ranNewCode)
                 .thenComparingLong(path -> path.cheapest.cost));
         List<Candidate> kept = new ArrayList<>();
@@ -194,21 +228,21 @@ public final class IndexBuilder implements Scheduler.Listener {
     public Index build(List<String> counterexamples) {
         Map<State, Integer> programNumbers = new LinkedHashMap<>();
         List<Index.Row> rows = new ArrayList<>();
-        for (Map.Entry<Integer, Visitors> function : visitorsByFunction.entrySet()) {
-            Visitors visitors = function.getValue();
-            int[] programs = programsOf(visitors).stream()
+        for (Map.Entry<Integer, FunctionTests> function : testsByFunction.entrySet()) {
+            FunctionTests tests = function.getValue();
+            int[] programs = programsOf(tests).stream()
                     .mapToInt(state -> programNumbers.computeIfAbsent(state, absent -> programNumbers.size()))
                     .toArray();
-            int[] files = visitors.counterexamples.values().stream()
+            int[] counterexampleNumbers = tests.counterexamples.values().stream()
                     .mapToInt(Integer::intValue)
                     .toArray();
-            if (programs.length + files.length > 0) {
-                rows.add(new Index.Row(functions.get(function.getKey()), programs, files));
+            if (programs.length + counterexampleNumbers.length > 0) {
+                rows.add(new Index.Row(functions.get(function.getKey()), programs, counterexampleNumbers));
             }
         }
         List<String> texts =
                 programNumbers.keySet().stream().map(State::toString).toList();
-        int[] positions = passing.stream().mapToInt(counterexamples::indexOf).toArray();
+        int[] positions = passingCounterexamples.stream().mapToInt(counterexamples::indexOf).toArray();
         return new Index(texts, positions, rows, List.copyOf(failuresByTitle.values()));
     }
 }

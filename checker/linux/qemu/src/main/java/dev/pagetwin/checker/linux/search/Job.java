@@ -1,8 +1,11 @@
 package dev.pagetwin.checker.linux.search;
 
 /**
- * The unit of work. What it reports to its worker is a function of the job and the kernels, so it can run anywhere, and
- * again. It is a record, which a cluster gets as JSON.
+ * The unit of work of a search. A job runs tests on the kernels of a {@link Worker}, and adds to the worker's
+ * {@link JobResult}.
+ *
+ * <p>The result must depend only on the job and the kernels, so that a job can run on any machine, and can be repeated.
+ * Each implementation must be a record, because jobs are sent to a cluster as JSON.
  */
 public interface Job {
     void run(Worker worker);

@@ -17,10 +17,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The findings and statistics of a {@link Job}. The worker fills it.
+ * The findings and statistics of a {@link Job}. The result starts {@link #empty}, and the job adds to its lists as it
+ * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch.
  *
  * @param transitions each with the kernel code that its call ran
+ * @param pageDifferences the states whose pages differ from those of the base
  * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
+ * @param schedules the races that have passed
+ * @param replayed the verdicts on saved counterexamples
+ * @param answers the outcomes of a litmus test's runs
+ * @param points where the call of a litmus test's race can be preempted
  * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
  * @param branches the outcomes of the branches that the patch has changed; those of the base have negative numbers
@@ -66,8 +72,9 @@ public record JobResult(
     }
 
     /**
-     * A transition, with the kernel code that its call ran.
+     * A transition that the job has made.
      *
+     * @param code the kernel code that its call ran
      * @param key identifies the state after the call; empty unless the pages were compared
      */
     public record Made(Transition transition, Code code, String key) {}

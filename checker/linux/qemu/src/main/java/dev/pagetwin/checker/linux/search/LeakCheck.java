@@ -14,8 +14,16 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs one after the other to the exit of their processes, and reads the leak counters. A race or an injected
- * failure hits its place again only in the first.
+ * The job that checks programs for leaks of kernel memory.
+ *
+ * <ol>
+ *   <li>The programs run one after the other in the same boot, each to the exit of its processes.
+ *   <li>The leak counters are read once for the whole batch.
+ *   <li>If a counter has grown, or the kernel crashes after the programs have ended, {@link #findCulprits} repeats them
+ *       to find those that cause it.
+ * </ol>
+ *
+ * <p>A race or an injected failure depends on exact timing, so it repeats only in the first program of a batch.
  *
  * @param transitions the transitions that the programs stand for, or none
  */
@@ -34,11 +42,11 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         worker.count(Counter.CHECKED_FOR_LEAKS, test(worker, programs).size());
         for (JobResult.Failed failed : worker.result().failures()) {
             int index = programs.indexOf(failed.program());
-            if (0 <= index
-                    && index < transitions.size()
-                    && failed.ours().stream().anyMatch(Failure::sensitive)) {
-                Transition hidden = transitions.get(index).with(Transition.Result.FAILED_PRIVATELY);
-                worker.result().transitions().add(new JobResult.Made(hidden, Code.NONE, ""));
+            boolean hasTransition = 0 <= index && index < transitions.size();
+            // The corpus must learn of a possible security bug, so that no report names the transition.
+            if (hasTransition && failed.ours().stream().anyMatch(Failure::sensitive)) {
+                Transition privateFailure = transitions.get(index).with(Transition.Result.FAILED_PRIVATELY);
+                worker.result().transitions().add(new JobResult.Made(privateFailure, Code.NONE, ""));
             }
         }
     }
@@ -59,39 +67,44 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             if (!outcome.crashed()) {
                 batch.add(programs.get(i));
             }
-            if (!batch.isEmpty() && (outcome.crashed() || i == programs.size() - 1)) {
+            boolean endsBatch = outcome.crashed() || i == programs.size() - 1;
+            if (endsBatch && !batch.isEmpty()) {
                 Runner.Reading growth = outcome.crashed() ? runner.growthOf(batch) : runner.growthNow(batch);
                 worker.result().statistics().addLeakCheck(growth.usage());
-                locate(worker, batch, growth);
+                findCulprits(worker, batch, growth);
                 batch.clear();
             }
         }
         return outcomes;
     }
 
-    /** Finds the programs that have raised a leak counter or caused a late crash. */
-    private static void locate(Worker worker, List<Program> programs, Runner.Reading growth) {
+    /**
+     * Finds and reports the programs that have raised a leak counter or caused a late crash. Each suspect is repeated
+     * alone. If none fails alone, all programs are repeated together. Otherwise the remaining programs are measured
+     * again.
+     */
+    private static void findCulprits(Worker worker, List<Program> programs, Runner.Reading growth) {
         Runner runner = worker.tested().runner();
         Set<LeakCounter> raised = Set.copyOf(growth.usage().counters().keySet());
         Failure crash = growth.crash();
         List<Program> programsRun = growth.ran();
         if (crash != null && !programsRun.isEmpty()) {
-            // These programs had passed, but races go differently in another state.
+            // A program that had passed has crashed when repeated, since a race can end differently each time.
             Finding finding = new Finding(
                     programsRun.subList(0, programsRun.size() - 1), programsRun.get(programsRun.size() - 1), crash);
             worker.result().failures().add(new JobResult.Failed(finding));
         } else if ((crash != null || !raised.isEmpty()) && !worker.requested()) {
-            List<Program> rest = new ArrayList<>(programs);
+            List<Program> unexplained = new ArrayList<>(programs);
             List<Program> suspects = programs.size() == 1 ? List.of() : runner.suspects(programs, raised);
             for (Program suspect : suspects) {
                 if (failsAfterCalls(worker, List.of(suspect))) {
-                    rest.remove(suspect);
+                    unexplained.remove(suspect);
                 }
             }
-            if (rest.size() == programs.size()) {
+            if (unexplained.size() == programs.size()) {
                 failsAfterCalls(worker, programs);
-            } else if (!rest.isEmpty()) {
-                locate(worker, rest, runner.growthOf(rest));
+            } else if (!unexplained.isEmpty()) {
+                findCulprits(worker, unexplained, runner.growthOf(unexplained));
             }
         }
     }
@@ -103,10 +116,11 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
     private static boolean failsAfterCalls(Worker worker, List<Program> programs) {
         List<Program> earlier = programs.subList(0, programs.size() - 1);
         Outcome outcome = worker.tested().runner().check(earlier, programs.get(earlier.size()), Runner.LEAK_READINGS);
-        List<Failure> late = outcome.failures().stream()
+        // A failure with call number 0 belongs to no call.
+        List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();
-        worker.report(earlier, new Outcome(outcome.program(), outcome.trace(), outcome.judged(), late, null), null);
-        return !late.isEmpty();
+        worker.report(earlier, new Outcome(outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, null), null);
+        return !failuresAfterLastCall.isEmpty();
     }
 }

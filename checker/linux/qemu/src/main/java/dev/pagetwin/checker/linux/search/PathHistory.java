@@ -11,7 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** All that the transitions on one path through the patch have had. */
+/**
+ * Remembers the circumstances under which one path through the patch has been taken: the types of call, their
+ * arguments, the previous calls, and the values of the start states. The {@link Corpus} has one history for each path,
+ * and asks it what is new about a transition.
+ */
 final class PathHistory {
     /** The contexts and values that some transitions have had. See {@link Reach#context}. */
     private static final class Seen {

@@ -24,12 +24,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where a call can be preempted. All times are values of {@link Arg#DELAY}.
+ * The moments at which it is worth preempting one call, for the sweep of a litmus test's race. A moment is a value of
+ * {@link Arg#DELAY}: a number of instructions from the start of the call.
  *
- * @param accesses the instructions that access shared kernel memory while it runs alone. On one CPU, those of an atomic
- *     section have one time.
- * @param unlocks the other moments worth trying first
- * @param end the call has returned by then
+ * <p>The call runs alone twice. The <em>real</em> run, on the test's own guest, gives the call's length and its
+ * unlocks. The <em>recorded</em> run, on a guest with one CPU, gives its accesses to shared kernel memory. The times of
+ * the accesses are then converted to those of the real run.
+ *
+ * @param accesses for each delay, the instructions that access shared kernel memory then. On one CPU, all accesses of
+ *     an atomic section have the same delay
+ * @param unlocks the delays at which the call drops a lock or runs changed code; empty on one CPU if all accesses are
+ *     known
+ * @param end a delay by which the call has returned
  * @param complete whether no access is missing
  */
 public record PreemptionPoints(
@@ -51,14 +57,16 @@ public record PreemptionPoints(
             return null;
         }
         int latency = subject.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
+        // An interrupt arrives later than its delay, so the latency is subtracted.
         IntUnaryOperator delay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
-                record(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
+                profileWithAccesses(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
         NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, delay, setup.has(Arg.CPUS));
         // A load or store that does not enter the kernel has no footprint.
         boolean complete = recorded.footprint().complete()
                 || call.type().access() && real.points().isEmpty();
-        List<Integer> unlocks = complete && !setup.has(Arg.CPUS)
+        boolean accessesSuffice = complete && !setup.has(Arg.CPUS);
+        List<Integer> unlocks = accessesSuffice
                 ? List.of()
                 : real.points().stream()
                         .map(point -> delay.applyAsInt(point.delay()))
@@ -72,7 +80,7 @@ public record PreemptionPoints(
      */
     private static NavigableMap<Integer, List<Integer>> accesses(
             Profile recorded, Profile real, IntUnaryOperator toDelay, boolean twoCpus) {
-        NavigableMap<Integer, Integer> drift = drift(recorded, real);
+        NavigableMap<Integer, Integer> drift = driftByTime(recorded, real);
         Map<Integer, Integer> sectionStarts = new HashMap<>();
         NavigableMap<Integer, List<Integer>> accesses = new TreeMap<>();
         for (Footprint.Touch touch : recorded.footprint().touches()) {
@@ -87,7 +95,7 @@ public record PreemptionPoints(
     }
 
     /** Profiles a call on a VM that records its accesses. Returns null if the kernel has no such VM. */
-    private static @Nullable Profile record(Vm.Image image, Program path, Call call) {
+    private static @Nullable Profile profileWithAccesses(Vm.Image image, Program path, Call call) {
         Vm.Image recording = image.recording();
         if (recording == null) {
             return null;
@@ -97,16 +105,19 @@ public record PreemptionPoints(
         }
     }
 
-    /** Accesses are recorded on one CPU. The unlocks that both runs have tell how much later each comes on two. */
-    private static NavigableMap<Integer, Integer> drift(Profile recorded, Profile real) {
-        Map<Integer, Deque<Integer>> times = new HashMap<>();
+    /**
+     * Maps times of the recorded run to the number of instructions by which the real run is later from then on. The
+     * drift is measured at the points that both runs have, which are matched by their context and their order.
+     */
+    private static NavigableMap<Integer, Integer> driftByTime(Profile recorded, Profile real) {
+        Map<Integer, Deque<Integer>> realTimesByContext = new HashMap<>();
         real.points()
-                .forEach(point -> times.computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
+                .forEach(point -> realTimesByContext.computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
                         .add(point.delay()));
         NavigableMap<Integer, Integer> drift = new TreeMap<>(Map.of(0, 0));
         for (Trace.Point point : recorded.points()) {
             Integer time =
-                    times.getOrDefault(point.context(), new ArrayDeque<>()).poll();
+                    realTimesByContext.getOrDefault(point.context(), new ArrayDeque<>()).poll();
             if (time != null) {
                 drift.put(point.delay(), time - point.delay());
             }

@@ -6,17 +6,19 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import java.util.List;
 
 /**
- * The timing of a call that runs alone, in instructions from its start.
+ * The timing of a call that runs without a race. The sources of races and of SIGKILLs use it to choose when to
+ * interrupt the call. All times are in instructions from the start of the call.
  *
  * @param points the moments at which it drops a lock or runs changed code
- * @param footprint empty unless the VM records them
+ * @param length the duration of the call
+ * @param footprint the call's accesses to shared kernel memory; empty unless the VM records them
  */
 public record Profile(List<Trace.Point> points, int length, Footprint footprint) {
-    /** The window of a race mostly opens within this many instructions of the code that forgot it. */
-    private static final int NEAR = 4000;
+    /** A race window mostly opens within this many instructions of the code that has the bug. */
+    private static final int NEAR_INSTRUCTIONS = 4000;
 
     /** About the instructions that it takes to find a page table and lock it. */
-    private static final int LOCKING = 300;
+    private static final int LOCKING_INSTRUCTIONS = 300;
 
     public boolean runsPatch() {
         return points.stream().anyMatch(Trace.Point::inPatch);
@@ -28,7 +30,12 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
      */
     public int drawBeforePatch(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
-        return changed.isEmpty() ? draw(dice) : dice.of(changed).delay() - dice.below(dice.oneIn(4) ? NEAR : LOCKING);
+        if (changed.isEmpty()) {
+            return draw(dice);
+        }
+        int changedCodeTime = dice.of(changed).delay();
+        int maxLead = dice.oneIn(4) ? NEAR_INSTRUCTIONS : LOCKING_INSTRUCTIONS;
+        return changedCodeTime - dice.below(maxLead);
     }
 
     /**
@@ -38,8 +45,10 @@ public record Profile(List<Trace.Point> points, int length, Footprint footprint)
     public int draw(Dice dice) {
         List<Trace.Point> changed = points.stream().filter(Trace.Point::inPatch).toList();
         if (!changed.isEmpty() && !dice.oneIn(4)) {
-            int distance = dice.oneIn(2) ? dice.logarithmic(NEAR) : dice.below(NEAR);
-            return Math.max(0, dice.of(changed).delay() + dice.of(-1, -1, 1) * distance);
+            int distance = dice.oneIn(2) ? dice.logarithmic(NEAR_INSTRUCTIONS) : dice.below(NEAR_INSTRUCTIONS);
+            int changedCodeTime = dice.of(changed).delay();
+            int direction = dice.of(-1, -1, 1);
+            return Math.max(0, changedCodeTime + direction * distance);
         }
         return points.isEmpty() || dice.oneIn(3)
                 ? dice.below(length + 1)

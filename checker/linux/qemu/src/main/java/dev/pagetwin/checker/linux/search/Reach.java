@@ -8,16 +8,22 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * How a call or a race has met the patch.
+ * Which part of the patch a call or a race has run. The {@link Corpus} uses it to tell new behaviour from known.
  *
- * @param path a hash of the changed instructions that ran, of their branches, and of the same in the base; 0 if none
- *     ran
+ * <p>A <em>site</em> is a number that stands for one detail of the run: the start or the end of a stretch of changed
+ * instructions that ran, or the outcome of a changed branch. The <em>base</em> is the kernel without the patch.
+ *
+ * @param path a hash of the sites; 0 if there is none
  * @param context a hash of the instructions of the changed functions that ran; 0 if none did
- * @param sites a number for each run of changed instructions and each outcome of a changed branch
+ * @param sites the sites of the patched kernel, followed by those of the base, which are negative
  * @param differs whether the base has another result or other page states
  */
 public record Reach(int path, int context, List<Integer> sites, boolean differs) {
     public static final Reach NONE = new Reach(0, 0, List.of(), /* differs= */ false);
+
+    private static final int SITES_PER_INSTRUCTION = 3;
+    private static final int NOT_TAKEN = 1;
+    private static final int TAKEN = 2;
 
     public static Reach of(Patch patch, Code executed, List<Trace.Branch> branches) {
         List<Integer> sites = sites(executed.within(patch.changed()), branches).toList();
@@ -39,11 +45,10 @@ public record Reach(int path, int context, List<Integer> sites, boolean differs)
      * taken.
      */
     private static Stream<Integer> sites(Code changed, List<Trace.Branch> branches) {
-        return Stream.concat(
-                        IntStream.of(changed.bounds()).mapToObj(bound -> 3 * bound),
-                        branches.stream().map(branch -> 3 * branch.instruction() + (branch.taken() ? 2 : 1)))
-                .distinct()
-                .sorted();
+        Stream<Integer> boundSites = IntStream.of(changed.bounds()).mapToObj(bound -> SITES_PER_INSTRUCTION * bound);
+        Stream<Integer> branchSites = branches.stream()
+                .map(branch -> SITES_PER_INSTRUCTION * branch.instruction() + (branch.taken() ? TAKEN : NOT_TAKEN));
+        return Stream.concat(boundSites, branchSites).distinct().sorted();
     }
 
     /** The hash is 0 only if there is no site. */

@@ -11,8 +11,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs the jobs of {@link Source}s, and gives each source its share of a budget. Which jobs run does not depend on the
- * {@link Engine}.
+ * The main loop of a search. It asks the {@link Source}s for jobs, has an {@link Engine} run them, and passes each
+ * result to the {@link Corpus}, to the job's source and to a {@link Listener}.
+ *
+ * <p>The budget is counted in the steps of {@link SearchBudget}. Each source has a weight, and the next job comes from
+ * the source that has spent the fewest steps for its weight. Sources that do not
+ * {@link Source#steersSearch steer the search} are the exception: they run one job at a time, on top of the budget.
+ *
+ * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps
+ * spent. So the same jobs run on any engine, with any number of threads.
  */
 public final class Scheduler {
     /** How many jobs {@link #runAll} plans ahead. */
@@ -76,6 +83,7 @@ public final class Scheduler {
     /** The results of sources that do not steer the search. The corpus gets them once the search has ended. */
     private final List<JobResult> heldBack = new ArrayList<>();
 
+    /** The steps spent by the sources that steer the search. */
     private long spent;
 
     public Scheduler(Corpus corpus, List<Share> shares) {
@@ -139,21 +147,25 @@ public final class Scheduler {
         }
     }
 
+    /** Submits the jobs that are due on top of the budget, and then as many other jobs as may run at a time. */
     private void submitJobs(long limit, Engine engine) {
         // Towards the end, only jobs that will still run are planned.
-        long window = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
+        long maxRunningJobs = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
         for (Account account : accounts) {
-            boolean isDue = account.runningJobs == 0 && account.spent * PERCENT <= spent * account.share.weight();
-            if (!account.steersSearch() && isDue) {
+            // The weight of a source that does not steer the search is a percentage of the search's steps.
+            boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();
+            boolean mayRunExtraJob = account.runningJobs == 0 && isWithinShare;
+            if (!account.steersSearch() && mayRunExtraJob) {
                 submitNext(account, engine);
             }
         }
         boolean hasSubmitted = true;
-        while (hasSubmitted && steeringJobs() < window) {
+        while (hasSubmitted && steeringJobs() < maxRunningJobs) {
             hasSubmitted = submitLeastServed(engine);
         }
     }
 
+    /** Counts the running jobs of the sources that steer the search. */
     private int steeringJobs() {
         return accounts.stream()
                 .filter(Account::steersSearch)
@@ -185,6 +197,7 @@ public final class Scheduler {
         return true;
     }
 
+    /** Passes on the result of a job, and charges its cost to its source. */
     private void finish(Running finished, JobResult result, Listener listener) {
         Account account = finished.account;
         Strategy strategy = account.share.strategy();

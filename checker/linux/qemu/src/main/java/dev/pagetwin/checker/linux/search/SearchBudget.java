@@ -4,11 +4,14 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 
 /**
- * How much a search does. A step is the work of an average call.
+ * How much work a search may do, and the constants by which that work is divided.
+ *
+ * <p>Work is counted in <em>steps</em>. One step is about the cost of an average system call in the guest. Steps derive
+ * from guest instructions and not from time, so a search does the same on a fast machine and on a slow one.
  *
  * @param steps bounds all sources that {@link Source#steersSearch steer the search}, and the work on their failures.
  *     The last job may exceed it.
- * @param extended the bound that replaces it if {@link Scheduler.Listener#wantsMore}
+ * @param extended the larger bound that applies instead if {@link Scheduler.Listener#wantsMore}
  */
 public record SearchBudget(long steps, long extended) {
     public static final SearchBudget UNLIMITED = of(Long.MAX_VALUE);
@@ -19,10 +22,12 @@ public record SearchBudget(long steps, long extended) {
     /** The steps after which a job starts no further test. */
     public static final int JOB = 80;
 
-    /** The guest with two CPUs needs another boot, which a shallow failure should not wait for. */
+    /**
+     * A source's first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot.
+     */
     private static final int JOBS_BEFORE_TWO_CPUS = 12;
 
-    /** The steps before the first slow path. Those need another boot, which a shallow failure should not wait for. */
+    /** The steps before the first slow test, such as hibernation. Those need a larger guest, and so another boot. */
     public static final int BEFORE_SLOW_PATHS = 10_000;
 
     /** The steps of a patch's first search that need only one guest of each kernel. Most failures show within them. */
@@ -31,8 +36,11 @@ public record SearchBudget(long steps, long extended) {
     /** The steps that it costs to take the VMs and give them back. */
     static final int JOB_OVERHEAD = 3;
 
-    /** The guest instructions in a step, and those that take as long as the host needs for a request. */
-    public static final int STEP_INSTRUCTIONS = 160_000, REQUEST_INSTRUCTIONS = 130_000;
+    /** The guest instructions in one step. */
+    public static final int STEP_INSTRUCTIONS = 160_000;
+
+    /** The host's work for one request to the guest, as the guest instructions that take equally long. */
+    public static final int REQUEST_INSTRUCTIONS = 130_000;
 
     private static final int BEFORE_INDEX_DIVISOR = 6;
     private static final int INDEX_FACTOR = 3;
@@ -45,7 +53,10 @@ public record SearchBudget(long steps, long extended) {
         return new SearchBudget(steps, steps);
     }
 
-    /** The steps of the search before the {@link Index}. Every check that passes pays for them. */
+    /**
+     * The steps of the short search that comes before the {@link Index} is used. They are few, since every passing
+     * check spends them.
+     */
     public long beforeIndex() {
         return Math.min(steps, FOR_PATCH.steps) / BEFORE_INDEX_DIVISOR;
     }
@@ -56,8 +67,8 @@ public record SearchBudget(long steps, long extended) {
     }
 
     /**
-     * How many jobs are planned ahead after {@code spent} steps. The number must not depend on the engine. Early
-     * results change the plans most, and a long search has to keep a cluster busy.
+     * How many jobs are planned ahead after {@code spent} steps. The number starts small, because early results change
+     * the plans most. It grows so that a long search can keep a cluster busy. It must not depend on the engine.
      */
     static int window(long spent) {
         return (int) Math.min(MAX_WINDOW, MIN_WINDOW + Math.sqrt(spent) / 6);

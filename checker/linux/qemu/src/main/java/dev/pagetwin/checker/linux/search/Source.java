@@ -4,8 +4,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A source of jobs for the {@link Scheduler}. A source neither judges nor reports. Its jobs may depend only on its seed
- * and on earlier results.
+ * A generator of jobs for the {@link Scheduler}. A source only plans: it neither judges failures nor reports them. Its
+ * jobs may depend only on its random seed and on earlier results, so that a search can be repeated exactly.
  */
 public interface Source {
     /** Returns the next job, or null if there is none until more is known. Earlier jobs may still be running. */

@@ -63,7 +63,7 @@ public final class Statistics {
         other.groups.forEach((group, members) -> members.forEach((member, count) -> add(group, member, count)));
     }
 
-    /** Counts the checks that the monitors and invariants have made in a program, and the executor's detours. */
+    /** Counts the checks of TLB rules, tag rules and invariants that were made in a program, and its detours. */
     public void addChecks(Outcome outcome) {
         outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
@@ -82,6 +82,7 @@ public final class Statistics {
         addDetours(outcome.program().calls(), outcome.trace());
     }
 
+    /** Counts the detours: calls for which the executor in the guest did something other than one plain system call. */
     private void addDetours(List<Call> calls, Trace trace) {
         for (int number = Math.max(1, trace.firstCall()); number <= calls.size(); number++) {
             Trace.Completion completion = trace.completion(number);

@@ -18,38 +18,55 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One kernel as a job uses it: the job enters a state, and tries calls from there. A <em>path</em> is the program that
- * leads to such a state. The work is counted for the job's budget, and the count does not depend on earlier jobs. Not
- * thread-safe.
+ * One kernel, patched or base, as a {@link Job} uses it. The class wraps a {@link Runner}, and counts the job's work.
+ * Not thread-safe.
+ *
+ * <p>A job usually tries many calls in one state of memory. A <em>path</em> here is the program that leads to that
+ * state. {@link #enter} runs the path and <em>pauses</em> it, which saves a snapshot of the guest. {@link #resume} then
+ * runs further calls from there.
+ *
+ * <p>Work is counted in the steps of the {@link SearchBudget}, which derive from guest instructions and not from time.
+ * The count does not depend on earlier jobs, so a job costs the same on any worker.
  */
 public final class Subject {
     private static final int LATENCY_SAMPLES = 5;
+
+    /** The delay, in instructions, that the races of {@link #latency} ask for. */
     private static final int LATENCY_DELAY = 3000;
 
     /** The races that measure {@link #latency}, of two calls each. Each mmap takes longer than its delay. */
     private static final Program LATENCY_RACES = Program.parse("setup pages=64"
             + ("; mmap len=64 populate=yes race=1 delay=" + LATENCY_DELAY + "; sleep").repeat(LATENCY_SAMPLES));
 
+    /** How many units of {@link Runner#cost} make one step. */
     private static final int RUNNER_COST_PER_STEP = 3;
 
     private final Runner runner;
     private final Consumer<Outcome> listener;
+
+    /** The runner's cost before this job began. */
     private final long startCost;
+
+    /** The results of {@link #profile}, keyed by the path followed by the call. */
     private final Map<Program, Profile> profiles = new HashMap<>();
 
-    /** The work of the requests that pause a program. The runner counts the work of whole programs. */
+    /** The cost of entering and resuming paths, in guest instructions. Whole programs are counted by the runner. */
     private long instructions;
 
     /** The path whose state the guest has saved, and whose work is counted already. */
-    private @Nullable Program entered;
+    private @Nullable Program enteredPath;
 
     /**
-     * A call with all its observables.
-     * The counters in {@code behaviour} are relative to those just before the call.
+     * The outcome of a call, and all that a process can observe after it. The counters in {@code behaviour} are
+     * relative to those just before the call.
      */
     public record Observed(Outcome outcome, Behaviour behaviour) {}
 
-    /** {@code listener} gets the outcome of each request that pauses a program. */
+    /**
+     * Starts counting the work of a job.
+     *
+     * @param listener gets the outcome of each path that is entered, resumed or profiled
+     */
     public Subject(Runner runner, Consumer<Outcome> listener) {
         this.runner = runner;
         this.listener = listener;
@@ -58,7 +75,7 @@ public final class Subject {
 
     /** Returns the runner for whole programs. Their work counts too, and they discard the entered state. */
     public Runner runner() {
-        entered = null;
+        enteredPath = null;
         return runner;
     }
 
@@ -75,9 +92,9 @@ public final class Subject {
     /** Runs a path and pauses. Entering the same path again costs only a restore. */
     public Outcome enter(Program path) {
         Outcome outcome = runner.pauseAfter(null, path);
-        boolean onlyRestored = outcome.paused() && Objects.equals(path, entered);
+        boolean onlyRestored = outcome.paused() && Objects.equals(path, enteredPath);
         if (!onlyRestored) {
-            entered = path;
+            enteredPath = path;
             instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
             countAndReport(outcome);
         }
@@ -85,8 +102,8 @@ public final class Subject {
     }
 
     /**
-     * Runs the rest of a program that begins with the entered path. The program may be unchecked even if the path is
-     * checked.
+     * Runs the rest of a program that begins with the entered path. The program may be unchecked, which means that the
+     * specification does not judge its results, even if the path is checked.
      */
     public Outcome resume(Program path, Program program) {
         Program withSetupOfPath = new Program(path.setup(), program.calls());
@@ -107,31 +124,35 @@ public final class Subject {
     }
 
     /**
-     * Makes the call after a path, and the rest of a program, which observes its effect.
+     * Makes one call after a path, and observes its effect.
      *
-     * @param earlier a program after which the kernel settles first, or null
+     * @param earlier a program to run before the path, after which the kernel settles; or null
+     * @param whole the path, the call, and then the calls that observe its effect
      */
     public Observed observe(@Nullable Program earlier, Program path, Program whole) {
         int index = path.calls().size() + 1;
         Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
-        Map<String, Long> before = Map.of();
+        Map<String, Long> countersBefore = Map.of();
         // The counters are read in a run of their own, so that reading them cannot affect the call.
         if (outcome.paused()) {
-            Program counting = path.then(counterReads(whole, index));
-            if (!counting.equals(path)) {
-                outcome = resume(path, counting);
-                before =
-                        Behaviour.of(counting, outcome.trace(), index, Map.of()).counters();
+            Program withCounterReads = path.then(counterReads(whole, index));
+            if (!withCounterReads.equals(path)) {
+                outcome = resume(path, withCounterReads);
+                countersBefore =
+                        Behaviour.of(withCounterReads, outcome.trace(), index, Map.of()).counters();
             }
         }
         if (outcome.paused()) {
             runner.vm().restore();
             outcome = resume(path, whole);
         }
-        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, before));
+        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, countersBefore));
     }
 
-    /** The calls after call {@code index} that read the system's counters, made by that call's process. */
+    /**
+     * Returns the calls after call number {@code index} that read the system's counters, moved to the process of that
+     * call.
+     */
     private static List<Call> counterReads(Program program, int index) {
         return program.calls().stream()
                 .skip(index)
@@ -141,13 +162,16 @@ public final class Subject {
     }
 
     /**
-     * Makes a call alone after a path. Null unless it returns. {@code judge} gets the outcome, which may be a crash.
+     * Times a call that runs without a race after a path, to learn where it can be interrupted.
+     *
+     * @param judge gets the outcome, which may be a crash
+     * @return null if the path or the call does not run to its end
      */
     public @Nullable Profile profile(Program path, Call call, Consumer<Outcome> judge) {
         Program program = path.then(List.of(call.with(Arg.RACE, 0).with(Arg.DELAY, 0)));
-        Profile known = profiles.get(program);
-        if (known != null) {
-            return known;
+        Profile cached = profiles.get(program);
+        if (cached != null) {
+            return cached;
         }
         if (!enter(path).paused()) {
             return null;
@@ -175,9 +199,11 @@ public final class Subject {
     }
 
     /**
-     * The instructions between a race's delay and its interrupt, or 0 if no interrupt was seen. The result is a median,
-     * since a tick or a kernel thread can delay an interrupt by more than most calls take. This work is not counted, so
-     * later jobs may reuse the result.
+     * Measures how many instructions later than its {@link Arg#DELAY} a race's interrupt arrives. Returns 0 if no
+     * interrupt was seen.
+     *
+     * <p>The result is a median, since a timer tick or a kernel thread can delay an interrupt by more than most calls
+     * take. The measurement is not counted as work, so that later jobs can reuse it without changing their cost.
      */
     public int latency(Call setup) {
         int pages = LATENCY_RACES.setup().get(Arg.PAGES);

@@ -13,12 +13,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * One call in one state, and how it went.
+ * One tested call: the state in which it was made, the call, and its result. This is the basic test of the directed
+ * search. A {@link Visit} makes transitions, and the {@link Corpus} collects them.
  *
+ * @param from the state before the call
+ * @param move the call, with its pages given relative to the folio under test
  * @param program the calls that reach the state, and then this one
- * @param steps what it costs to run that program
- * @param pages as observed after the call; empty if they were not
- * @param differences from the base, including those that depend on timing
+ * @param reach the part of the patch that the call ran
+ * @param steps the cost of that program, in steps of the {@link SearchBudget}
+ * @param pages the states of the pages after the call; empty if they were not observed
+ * @param differences how the behaviour differs from that of the kernel without the patch, including differences that
+ *     depend on timing
  */
 public record Transition(
         State from,
@@ -30,7 +35,7 @@ public record Transition(
         List<PageState> pages,
         List<Behaviour.Difference> differences) {
 
-    /** How far a transition was tested. Of two results, the later in this order counts. */
+    /** How far a transition was tested. If it is made twice, the result that comes later in this enum is kept. */
     public enum Result {
         /** The call did not run the patch, so its effect was not checked. */
         MISSED_PATCH,
@@ -48,7 +53,7 @@ public record Transition(
         return program.calls().get(program.calls().size() - 1);
     }
 
-    /** How far the state is from the default. A call counts like two values. */
+    /** How complex the state is: 1 for each non-default value of its start state, and 2 for each earlier call. */
     public int size() {
         return from.start().unusual().size() + 2 * from.depth();
     }

@@ -22,9 +22,26 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Makes calls in one state, each from the same snapshot. */
+/**
+ * Tests single calls in one {@link State}. {@link #enter} builds the state in the guest and takes a snapshot. Each
+ * {@link #make} then restores the snapshot, makes one call, checks it, and adds a {@link Transition} to the job's
+ * result.
+ *
+ * <p>After the call has run on the kernel under test, one of three things happens, depending on the {@link Checks}:
+ *
+ * <ul>
+ *   <li>{@link #addMiss}: the call did not run the patch, so its effect is not examined.
+ *   <li>{@link #readBack}: the pages are swapped out and read again, which shows lost data, dirty bits and tags.
+ *   <li>{@link #compare}: the <em>base</em>, the kernel without the patch, makes the call too, and all that a process
+ *       can observe is compared.
+ * </ul>
+ *
+ * <p>In this class, {@code ours} is an outcome on the kernel under test, and {@code theirs} one on the base. An outcome
+ * is <em>paused</em> if its program ran to its end and can be continued. An <em>idle</em> move makes no call of its
+ * own, and tests only the calls that build the state and read it back.
+ */
 public final class Visit {
-    /** The checks that follow a call. The rules and invariants judge the call itself in any case. */
+    /** The checks that follow a call. The TLB rules and the invariants judge the call itself in any case. */
     public enum Checks {
         /** If the call ran the patch, the pages are swapped out and read back. */
         DIRECTED,
@@ -50,7 +67,8 @@ public final class Visit {
     public record Plan(State state, List<Move> moves, Checks checks) {}
 
     /**
-     * A job of several visits. Each makes one move, and further ones until it has had its part of the {@code steps}.
+     * A job that visits several states. The plans share the budget of {@code steps} equally. Each plan makes at least
+     * one move, and further ones until it has used its share.
      */
     public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
@@ -80,6 +98,7 @@ public final class Visit {
     /**
      * A call that has run on the kernel under test, and has yet to be judged.
      *
+     * @param after the address space after the call, as the specification predicts it
      * @param code the kernel code that the call ran
      */
     private record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
@@ -87,14 +106,17 @@ public final class Visit {
     private final Worker worker;
     private final State state;
     private final AddressSpace space;
-    private final Program path;
+
+    /** The calls that build the state. The snapshot is taken after them. */
+    private final Program stateProgram;
+
     private final Set<Call> callsMade = new HashSet<>();
 
     private Visit(Worker worker, State state, AddressSpace space) {
         this.worker = worker;
         this.state = state;
         this.space = space;
-        this.path = space.program();
+        this.stateProgram = space.program();
     }
 
     /** Builds a state on the kernel under test. Returns null if that ends early, and reports any failure. */
@@ -104,12 +126,12 @@ public final class Visit {
             return null;
         }
         Visit visit = new Visit(worker, state, space);
-        Outcome ours = worker.tested().enter(visit.path);
+        Outcome ours = worker.tested().enter(visit.stateProgram);
         if (ours.paused()) {
             return visit;
         }
         Subject base = worker.base();
-        Result result = visit.judge(ours, base == null ? null : base.enter(visit.path));
+        Result result = visit.judge(ours, base == null ? null : base.enter(visit.stateProgram));
         Program program = space.program(List.of(Move.IDLE.call()));
         Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of());
         visit.add(ended, Code.NONE, "");
@@ -135,26 +157,32 @@ public final class Visit {
         if (checks.onlyIfPatchRan() && !transition.ranPatch() && !transition.idle()) {
             return addMiss(call);
         }
-        Subject base = Transition.comparable(state.moves()) && transition.plain() ? worker.base() : null;
+        boolean kernelsAreComparable = Transition.comparable(state.moves()) && transition.plain();
+        Subject base = kernelsAreComparable ? worker.base() : null;
         if (base != null && checks.compares() && call.outcome.failure() == null) {
             return compare(transition, call.code, call.after, base);
         }
-        boolean baseHasPath = transition.ranPatch()
+        boolean needsPathOnBase = transition.ranPatch()
                 && !transition.idle()
                 && !worker.kernels().patch().old().isEmpty();
-        return readBack(call, baseHasPath || checks == Checks.FOLLOW ? base : null, checks.compares());
+        boolean runsOnBase = needsPathOnBase || checks == Checks.FOLLOW;
+        return readBack(call, runsOnBase ? base : null, /* needsKey= */ checks.compares());
     }
 
     /** The number of the call in its program, counted from 1. */
     private int callNumber() {
-        return path.calls().size() + 1;
+        return stateProgram.calls().size() + 1;
     }
 
+    /** Returns the calls so far, followed by those that report the states of the pages. */
     private static Program withObservation(AddressSpace after) {
         return after.program(after.observation(false));
     }
 
-    /** Runs a move on the kernel under test. An idle move includes the observation and the read-back. */
+    /**
+     * Runs a move on the kernel under test. An idle move includes the observation and the read-back. Returns null in
+     * the cases that {@link #make} lists.
+     */
     private @Nullable MadeCall runCall(Move move) {
         Call call = space.place(move);
         AddressSpace after = callsMade.add(call) ? space.then(List.of(call)) : null;
@@ -163,10 +191,11 @@ public final class Visit {
         }
         boolean idle = move.equals(Move.IDLE);
         Program program = idle ? withObservation(after).then(after.readBack()) : after.program();
-        Outcome outcome = worker.tested().run(path, program);
+        Outcome outcome = worker.tested().run(stateProgram, program);
         Trace trace = outcome.trace();
         Trace.Completion completion = trace.completion(callNumber());
-        if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && completion != null && !completion.injected()) {
+        boolean returnedWithoutInjection = completion != null && !completion.injected();
+        if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection) {
             return null;
         }
         Code code = idle ? trace.code() : trace.code(callNumber(), callNumber());
@@ -177,7 +206,10 @@ public final class Visit {
         return new MadeCall(transition, after, outcome, code);
     }
 
-    /** Adds a call that did not run the patch, without looking at its effect. */
+    /**
+     * Adds the transition of a call that did not run the patch, without examining its effect. The base is asked only
+     * about a failure, or about a possible regression in a program that ran changed code elsewhere.
+     */
     private Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.possible(outcome, callNumber())
@@ -197,33 +229,33 @@ public final class Visit {
      * @param needsKey whether to compute the {@link JobResult.Made#key} of the state after the call
      */
     private Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
-        Transition bare = call.transition;
-        boolean observes = bare.idle() || base != null || needsKey;
+        Transition unjudged = call.transition;
+        boolean observes = unjudged.idle() || base != null || needsKey;
         Program program = observes ? withObservation(call.after) : call.after.program();
         Outcome ours = call.outcome;
-        if (!bare.idle() && ours.paused()) {
-            ours = worker.tested().resume(path, program.then(call.after.readBack()));
+        if (!unjudged.idle() && ours.paused()) {
+            ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
         }
         List<PageState> pages = List.of();
         Outcome theirs = null;
-        Reach reach = bare.reach();
-        boolean asksBase = Regression.possible(ours, bare.idle() ? 1 : callNumber());
+        Reach reach = unjudged.reach();
+        boolean asksBase = Regression.possible(ours, unjudged.idle() ? 1 : callNumber());
         if (observes) {
-            Behaviour now = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
-            pages = now.pages();
+            Behaviour ourView = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
+            pages = ourView.pages();
             if (base != null) {
-                theirs = base.run(path, program);
-                Behaviour was = Behaviour.of(program, theirs.trace(), callNumber(), Map.of());
-                if (bare.ranPatch()) {
-                    reach = onBase(
-                            reach, theirs.trace(), !now.differencesFrom(was).isEmpty());
+                theirs = base.run(stateProgram, program);
+                Behaviour baseView = Behaviour.of(program, theirs.trace(), callNumber(), Map.of());
+                if (unjudged.ranPatch()) {
+                    boolean differs = !ourView.differencesFrom(baseView).isEmpty();
+                    reach = withPathOnBase(reach, theirs.trace(), differs);
                 }
                 asksBase |= theirs.failure() != null;
             }
         }
         Result result = judgeWithBaseIf(asksBase, ours);
         Transition transition =
-                new Transition(state, bare.move(), bare.program(), reach, bare.steps(), result, pages, List.of());
+                new Transition(state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : "");
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
@@ -234,18 +266,19 @@ public final class Visit {
     /** Judges an outcome. The base runs the same program if that is {@code wanted}, or if the program has failed. */
     private Result judgeWithBaseIf(boolean wanted, Outcome ours) {
         Subject base = wanted || ours.failure() != null ? worker.base() : null;
-        return judge(ours, base == null ? null : base.run(path, ours.program()));
+        return judge(ours, base == null ? null : base.run(stateProgram, ours.program()));
     }
 
     /** Adds the call's path through the base's old code to a reach. */
-    private Reach onBase(Reach reach, Trace old, boolean differs) {
+    private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
         int index = callNumber();
         return reach.withBase(
-                old.code(index, index).within(worker.kernels().patch().old()), old.branches(index, index), differs);
+                baseTrace.code(index, index).within(worker.kernels().patch().old()), baseTrace.branches(index, index), differs);
     }
 
     /**
-     * Reports failures and regressions. A transition goes on after a regression, since the judge has yet to confirm it.
+     * Reports the failures of both kernels, and any regression: a call that works only on the base. A regression does
+     * not make the result FAILED, since it is confirmed only later.
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.report(List.of(), ours, theirs);
@@ -271,35 +304,37 @@ public final class Visit {
     }
 
     /** Makes a call again on both kernels with all observables, and adds its transition. */
-    private Outcome compare(Transition bare, Code code, AddressSpace after, Subject base) {
-        Subject.Observed now = worker.tested().observe(null, path, compared(after));
-        Subject.Observed was = base.observe(null, path, compared(after));
-        Transition transition = bare.with(judge(now.outcome(), was.outcome()));
+    private Outcome compare(Transition unjudged, Code code, AddressSpace after, Subject base) {
+        Subject.Observed ourView = worker.tested().observe(null, stateProgram, compared(after));
+        Subject.Observed baseView = base.observe(null, stateProgram, compared(after));
+        Transition transition = unjudged.with(judge(ourView.outcome(), baseView.outcome()));
         // A run that ends early has not read the later observables.
-        if (now.outcome().completed() && was.outcome().completed()) {
-            List<Behaviour.Difference> differences = now.behaviour().differencesFrom(was.behaviour());
+        if (ourView.outcome().completed() && baseView.outcome().completed()) {
+            List<Behaviour.Difference> differences = ourView.behaviour().differencesFrom(baseView.behaviour());
+            Reach reach = unjudged.reach();
+            if (unjudged.ranPatch() && !unjudged.idle()) {
+                reach = withPathOnBase(reach, baseView.outcome().trace(), /* differs= */ false);
+            }
             transition = new Transition(
                     state,
-                    bare.move(),
-                    bare.program(),
-                    bare.ranPatch() && !bare.idle()
-                            ? onBase(bare.reach(), was.outcome().trace(), /* differs= */ false)
-                            : bare.reach(),
-                    bare.steps(),
+                    unjudged.move(),
+                    unjudged.program(),
+                    reach,
+                    unjudged.steps(),
                     Result.COMPARED,
-                    now.behaviour().pages(),
+                    ourView.behaviour().pages(),
                     differences);
-            addPageDifference(transition, after, now.outcome(), was.outcome());
+            addPageDifference(transition, after, ourView.outcome(), baseView.outcome());
         }
-        add(transition, code, after.key(now.behaviour().pages()));
-        return now.outcome();
+        add(transition, code, after.key(ourView.behaviour().pages()));
+        return ourView.outcome();
     }
 
     /** Adds the state after a call to the job's result if its pages differ from those of the base. */
     private void addPageDifference(Transition transition, AddressSpace after, Outcome ours, Outcome theirs) {
-        ComparablePages now = pageFacts(ours);
-        ComparablePages was = pageFacts(theirs);
-        List<String> differing = List.copyOf(now.differencesFrom(was));
+        ComparablePages ourView = pageFacts(ours);
+        ComparablePages baseView = pageFacts(theirs);
+        List<String> differing = List.copyOf(ourView.differencesFrom(baseView));
         if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
             return;
         }
@@ -308,13 +343,16 @@ public final class Visit {
                 .add(new JobResult.PageDifference(
                         transition.after(),
                         differing,
-                        List.copyOf(was.ofAnyPage()),
-                        Digest.of(after.key(transition.pages()), was.visible().toString()),
+                        List.copyOf(baseView.ofAnyPage()),
+                        Digest.of(after.key(transition.pages()), baseView.visible().toString()),
                         transition.steps(),
                         transition.ranPatch()));
     }
 
-    /** A patch may hide a structure from the plugin, and that is no difference of the pages. */
+    /**
+     * Returns the facts about the pages after the call. If the QEMU plugin cannot read the same structures in both
+     * kernels, only the facts that user space sees are returned.
+     */
     private ComparablePages pageFacts(Outcome outcome) {
         ComparablePages facts = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());
         return worker.kernels().readAlike() ? facts : facts.visibleOnly();

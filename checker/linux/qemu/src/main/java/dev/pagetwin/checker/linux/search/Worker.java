@@ -19,13 +19,24 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs jobs, one at a time, and gives each the kernels and its result to fill. It holds VMs only during a job. */
+/**
+ * Runs {@link Job}s, one at a time, on one thread of an {@link Engine}. A job gets all that it needs from its worker:
+ *
+ * <ul>
+ *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
+ *   <li>{@link #report}, {@link #compare} and {@link #count} add to the job's {@link #result}.
+ *   <li>{@link #spent} tells the job when to end.
+ * </ul>
+ *
+ * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
+ * named {@code theirs} to the base.
+ */
 public final class Worker implements Stop {
     private final Kernels kernels;
     private final Stop stop;
     private final Runner testedRunner;
     private final @Nullable Runner baseRunner;
-    private final Map<Integer, Integer> latencies = new HashMap<>();
+    private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
     private JobResult result = JobResult.empty();
     private Subject tested;
     private @Nullable Subject base;
@@ -56,7 +67,7 @@ public final class Worker implements Stop {
                 result.statistics().addChecks(outcome);
                 result.branches().addAll(outcome.trace().branches());
             });
-            base = theirs == null ? null : new Subject(theirs, this::addOldBranches);
+            base = theirs == null ? null : new Subject(theirs, this::addBaseBranches);
             if (!requested()) {
                 job.run(this);
             }
@@ -75,7 +86,7 @@ public final class Worker implements Stop {
     }
 
     /** Adds the branches of the base, with negative numbers to tell them from those of the patched kernel. */
-    private void addOldBranches(Outcome outcome) {
+    private void addBaseBranches(Outcome outcome) {
         outcome.trace()
                 .branches()
                 .forEach(old -> result.branches().add(new Trace.Branch(~old.instruction(), old.taken())));
@@ -106,7 +117,7 @@ public final class Worker implements Stop {
     /** The {@link Subject#latency} of the kernel under test, measured once for each number of CPUs. */
     public int latency(int cpus) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernels.features().anySwapDevice());
-        return latencies.computeIfAbsent(cpus, unused -> tested.latency(Race.onCpus(setup, cpus)));
+        return latencyByCpuCount.computeIfAbsent(cpus, unused -> tested.latency(Race.onCpus(setup, cpus)));
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */
@@ -133,8 +144,10 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Reports the failures of a program on either kernel, if it has any. {@code theirs} is null if the base was not
-     * asked.
+     * Adds the failures of a program on either kernel to the result, if it has any.
+     *
+     * @param earlier the programs that ran before it in the same boot
+     * @param theirs the outcome on the base, or null if the program did not run there
      */
     public void report(List<Program> earlier, Outcome ours, @Nullable Outcome theirs) {
         Failure ofBase = theirs == null ? null : theirs.failure();
@@ -151,7 +164,10 @@ public final class Worker implements Stop {
         return outcome;
     }
 
-    /** Runs a whole program on the base too, if it may have a regression. */
+    /**
+     * Runs a whole program on the base too, and reports any regression. Does nothing if the outcome cannot be a
+     * regression.
+     */
     public void compare(Outcome ours) {
         Subject theirs = base;
         if (theirs != null && Regression.possible(ours, 1)) {
@@ -159,7 +175,7 @@ public final class Worker implements Stop {
         }
     }
 
-    /** Reports a call that works only on the base, if there is one. */
+    /** Reports a regression, which is a call that works only on the base, if the outcomes show one. */
     public void compare(Outcome ours, Outcome theirs) {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);

@@ -16,9 +16,12 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernels of a search, in a form that can be sent to another machine, or name a directory.
+ * Describes the kernels of a search and its patch. The description can be sent to the workers of a cluster, and its
+ * {@link #digest} names the directory of saved results.
  *
+ * @param vm the VM of the kernel under test
  * @param base the kernel without the patch under test, or null
+ * @param kernel the features of the kernel under test
  */
 public record Campaign(VmConfig vm, @Nullable VmConfig base, Capabilities kernel, Patch patch) {
     /** Identifies this build of pagetwin. Another may plan, observe or judge otherwise. */

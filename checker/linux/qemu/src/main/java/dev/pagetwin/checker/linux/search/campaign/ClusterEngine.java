@@ -19,19 +19,23 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Runs jobs on a cluster, all that are waiting at a time. Each is a function of its input, so a lost one just runs
- * again.
+ * An {@link Engine} that runs jobs on a cluster. {@link #submit} only collects jobs. When {@link #take} has no result
+ * left, all collected jobs are divided into {@link RemoteBatch}es, which run in parallel. A job's result depends only
+ * on the job, so the cluster can simply repeat a batch that it has lost.
  */
 public final class ClusterEngine implements Engine {
     private final Cluster cluster;
-    private final int width;
+    private final int maxParallelTasks;
     private final Shipment shipment;
-    private final Cluster.Callback driver;
+
+    /** Lets the workers ask this process whether a stop is requested. */
+    private final Cluster.Callback stopQuery;
+
     private final List<Job> waiting = new ArrayList<>();
     private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
 
-    /** Workers in this process use {@code cache}; the others have their own. {@code width} tasks run at a time. */
-    public ClusterEngine(Cluster cluster, int width, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
+    /** Workers in this process use {@code cache}; the others have their own. {@code maxParallelTasks} tasks run at a time. */
+    public ClusterEngine(Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
         for (VmConfig vm : campaign.vms()) {
             for (Path file : List.of(vm.image(), vm.initramfs())) {
@@ -39,12 +43,12 @@ public final class ClusterEngine implements Engine {
             }
         }
         this.cluster = cluster;
-        this.width = width;
+        this.maxParallelTasks = maxParallelTasks;
         this.shipment = new Shipment(
                 UUID.randomUUID(),
                 Codec.encode(new Shipment.Origin(campaign, Shipment.PROCESS, cache.root(), mirror)),
                 files);
-        this.driver = cluster.callback(unused -> String.valueOf(stop.requested()));
+        this.stopQuery = cluster.callback(unused -> String.valueOf(stop.requested()));
     }
 
     @Override
@@ -61,19 +65,22 @@ public final class ClusterEngine implements Engine {
         return ready.remove().orThrow();
     }
 
-    /** The jobs are dealt out in turn, since neighbours are equally slow. */
+    /**
+     * Runs all waiting jobs, and queues their replies in the order of submission. Neighbouring jobs tend to be equally
+     * slow, so they are dealt out like cards: job i goes to task {@code i % tasks}.
+     */
     private void runWaiting() {
-        int tasks = Math.min(width, waiting.size());
-        List<RemoteBatch> dealt = new ArrayList<>();
+        int tasks = Math.min(maxParallelTasks, waiting.size());
+        List<RemoteBatch> batches = new ArrayList<>();
         for (int task = 0; task < tasks; task++) {
             List<Job> jobs = new ArrayList<>();
             for (int i = task; i < waiting.size(); i += tasks) {
                 jobs.add(waiting.get(i));
             }
-            dealt.add(new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), driver));
+            batches.add(new RemoteBatch(shipment, Codec.encode(new Codec.Jobs(jobs)), stopQuery));
         }
         try {
-            List<String[]> replies = cluster.run(dealt);
+            List<String[]> replies = cluster.run(batches);
             for (int i = 0; i < waiting.size(); i++) {
                 ready.add(Codec.decode(replies.get(i % tasks)[i / tasks], RemoteBatch.Reply.class));
             }
@@ -85,7 +92,7 @@ public final class ClusterEngine implements Engine {
 
     @Override
     public void close() {
-        driver.close();
+        stopQuery.close();
         shipment.release();
     }
 }

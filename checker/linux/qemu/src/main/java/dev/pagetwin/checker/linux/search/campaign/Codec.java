@@ -30,19 +30,22 @@ import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.Function;
 
-/** The records of a search as one line of JSON, with programs as text. */
+/**
+ * Converts the records of a search, such as jobs and their results, to one line of JSON and back. That is how they are
+ * saved to disk and sent to a cluster. Types that have a text form, such as programs and states, become JSON strings.
+ */
 final class Codec {
     private static final RecordFormat FORMAT = new RecordFormat(new GsonBuilder()
             .registerTypeAdapter(Program.class, asText(Program::toString, Program::parse))
             .registerTypeAdapter(Call.class, asText(Call::toString, Call::parse))
             .registerTypeAdapter(Feature.class, asText(Feature::text, Feature::named))
             .registerTypeHierarchyAdapter(Path.class, asText(Path::toString, (String name) -> Path.of(name)))
-            .registerTypeAdapter(BitSet.class, asText(Codec::ranges, Codec::bits))
+            .registerTypeAdapter(BitSet.class, asText(Codec::toRunLengths, Codec::fromRunLengths))
             .registerTypeAdapter(StartState.class, asText(StartState::toString, StartState::parse))
             .registerTypeAdapter(State.class, asText(State::toString, State::parse))
             .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
             .registerTypeHierarchyAdapter(
-                    KernelInput.class, asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::input))
+                    KernelInput.class, asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::parseInput))
             .registerTypeAdapter(Job.class, new JobAdapter()));
 
     /** Jobs of any strategies. */
@@ -72,7 +75,7 @@ final class Codec {
     }
 
     /** Parses a counterexample from its name, a NUL and its text. */
-    private static KernelInput input(String text) {
+    private static KernelInput parseInput(String text) {
         String[] parts = text.split("\0", 2);
         try {
             return KernelCex.recognizes(parts[1])
@@ -98,8 +101,11 @@ final class Codec {
         return FORMAT.decode(text, type);
     }
 
-    /** The lengths of the gaps and of the runs of set bits, in turn. Coverage has few, among millions of bits. */
-    private static String ranges(BitSet bits) {
+    /**
+     * Run-length encodes a set of bits, as the lengths of its gaps and its runs in turn. Bits 2, 3, 4 and 9 become
+     * {@code 2 3 4 1}. This suits coverage, which has few runs among millions of bits.
+     */
+    private static String toRunLengths(BitSet bits) {
         StringJoiner lengths = new StringJoiner(" ");
         int end = 0;
         for (int start = bits.nextSetBit(0); start >= 0; start = bits.nextSetBit(end)) {
@@ -110,10 +116,10 @@ final class Codec {
         return lengths.toString();
     }
 
-    /** The inverse of {@link #ranges}. */
-    private static BitSet bits(String ranges) {
+    /** The inverse of {@link #toRunLengths}. */
+    private static BitSet fromRunLengths(String runLengths) {
         BitSet bits = new BitSet();
-        String[] lengths = ranges.split(" ");
+        String[] lengths = runLengths.split(" ");
         for (int i = 1, end = 0; i < lengths.length; i += 2) {
             int start = end + Integer.parseInt(lengths[i - 1]);
             end = start + Integer.parseInt(lengths[i]);
@@ -125,6 +131,7 @@ final class Codec {
         return bits;
     }
 
+    /** Returns an adapter that writes a value as a JSON string. */
     private static <T> TypeAdapter<T> asText(Function<T, String> print, Function<String, T> parse) {
         return new TypeAdapter<T>() {
             @Override

@@ -15,8 +15,15 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Keeps the result of each job. A search plans its jobs by earlier results alone, so it resumes by starting again. */
+/**
+ * An {@link Engine} that saves the result of each job, so that an interrupted search can resume.
+ *
+ * <p>A search is deterministic: it plans its jobs from its seed and earlier results alone. So it resumes by starting
+ * from the beginning. The journal answers each job that has a saved result from the {@link Store}, and passes the
+ * others to the real engine.
+ */
 public final class Journal implements Engine {
+    /** A submitted job: the name of its result in the store, and that result if it is there already. */
     private record Pending(String name, @Nullable JobResult saved) {}
 
     /** The properties of a transition that decide where the corpus keeps its code. */
@@ -37,7 +44,8 @@ public final class Journal implements Engine {
     private final BitSet coverage = new BitSet();
     private final Map<Kind, BitSet> codeByKind = new HashMap<>();
     /**
-     * The digest of all jobs so far. It names a saved result, which lacks the kernel code that earlier results have.
+     * A digest of all jobs so far, under which the result of the latest is saved. The earlier jobs are part of the name
+     * because a saved result omits the kernel code that their results have.
      */
     private String digest = "";
 

@@ -14,10 +14,11 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Some jobs on a worker of a cluster. It returns an encoded {@link Reply} for each.
+ * A task that runs some jobs on a worker of a cluster, and returns a {@link Reply} for each, as JSON.
  *
- * @param encoded {@link Codec.Jobs}
- * @param driver answers {@code true} after a stop
+ * @param encoded the {@link Codec.Jobs}, as JSON
+ * @param driver asks the process that plans the search whether a stop is requested; the answer is {@code true} or
+ *     {@code false}
  */
 record RemoteBatch(Shipment shipment, String encoded, Cluster.Callback driver) implements Cluster.Job<String[]> {
     private static final long serialVersionUID = 1L;

@@ -27,10 +27,14 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedDeque;
 
 /**
- * A campaign on its way to a worker, which shares no file system with the driver. The worker keeps its guests booted
- * from job to job, until it gets another campaign or ends.
+ * Carries a {@link Campaign} and its kernel files from the <em>driver</em>, the process that plans the search, to a
+ * worker of the cluster. The two share no file system.
  *
- * @param encoded an {@link Origin}
+ * <p>At its first job, the worker <em>installs</em> the shipment: it copies the kernel files to temporary files, and
+ * creates a pool of VMs for each kernel. The VMs stay booted from job to job, until the worker gets another shipment or
+ * ends.
+ *
+ * @param encoded an {@link Origin}, as JSON
  * @param files the kernel images and initramfs, by their paths on the driver
  */
 record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
@@ -40,14 +44,20 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
     private static final long serialVersionUID = 1L;
 
     /**
-     * The guests of at most one shipment. The map's lock also keeps a thread that waits for the cache's file lock from
-     * releasing another thread's.
+     * The shipment that this process has installed, if any. Installing holds this map's lock, which also keeps two
+     * threads from using the kernel cache's file lock at once, where one could release the other's.
      */
     private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 
     /** A campaign, with the identity, the cache and the mirror of the driver's process. */
     record Origin(Campaign campaign, UUID process, Path cache, Mirror mirror) {}
 
+    /**
+     * The resources of an installed shipment.
+     *
+     * @param files the temporary copies of the kernel files
+     * @param idle the workers that are not running a job
+     */
     private record Installed(Kernels kernels, List<VmPool> pools, List<Path> files, Deque<Worker> idle) {
         void close() {
             pools.forEach(VmPool::close);
@@ -110,6 +120,7 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         return new Installed(kernels, pools, copies, new ConcurrentLinkedDeque<>());
     }
 
+    /** Writes a file of the driver to a temporary file, adds that to {@code copies}, and returns it. */
     private Path receive(Path file, List<Path> copies) throws IOException {
         Cluster.Job<byte[]> content = files.get(file.toString());
         if (content == null) {

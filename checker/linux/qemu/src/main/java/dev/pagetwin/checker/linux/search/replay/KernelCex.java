@@ -24,7 +24,18 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A counterexample for a whole kernel: a program of system calls, and how a kernel failed on it.
+ * A counterexample for a whole kernel: programs of system calls, and how a kernel failed on the last of them. This
+ * class prints and parses the file, which has three parts, separated by lines of {@code ---}:
+ *
+ * <ol>
+ *   <li>The header: the line {@code cex syscalls 1}, and the fields {@code kernel}, {@code pagesize} and
+ *       {@code replay}.
+ *   <li>The programs, each a {@code setup} line followed by numbered calls. They run in one boot.
+ *   <li>The failure: the fields {@code oracle}, {@code failure}, {@code call} and {@code message}; {@code amount} for a
+ *       leak; {@code value} for a wrong read; and then lines of detail, each after a vertical bar.
+ * </ol>
+ *
+ * <p>A field is a line with a key and a value. A file may come from anyone, so the parser checks all of it.
  *
  * @param kernel the kernel's release
  * @param pageSize in bytes
@@ -32,10 +43,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     private static final String MAGIC = "cex syscalls 1";
-    private static final String RULE = "---";
+    private static final String SEPARATOR = "---";
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
+
+    /**
+     * The field {@code value}: {@code KIND page=N granule=N found=N allowed=N,N}. The limits on digits keep the numbers
+     * from overflowing.
+     */
     private static final Pattern MISMATCH = Pattern.compile(
             "(\\S+) page=(\\d{1,4}) granule=(\\d{1,3}) found=(-?\\d{1,18}) allowed=(-?\\d{1,18}(?:,-?\\d{1,18}){0,255})");
+
+    private static final int MAX_LEAK_AMOUNT = 999_999_999;
+
+    /** The number before a call in a listing. */
+    private static final String CALL_NUMBER = "^\\s*\\d+";
+
+    /** The vertical bar before a line of detail. */
+    private static final String DETAIL_PREFIX = "^\\| ?";
 
     public KernelCex {
         replay = ReplayLine.rebuild(replay);
@@ -67,7 +91,10 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 .toList();
     }
 
-    /** As {@link #listing(Finding)}, with a heading for each program if there are several. No file has those. */
+    /**
+     * As {@link #listing(Finding)}, with a heading for each program if there are several. This is for reports; files
+     * have no headings.
+     */
     public static List<String> listingWithHeadings(Finding finding) {
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < finding.programs().size(); i++) {
@@ -99,10 +126,10 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     public String print() {
         Failure failure = finding.failure();
         List<String> lines = new ArrayList<>(
-                List.of(MAGIC, "kernel    " + kernel, "pagesize  " + pageSize, "replay    " + replay, RULE));
+                List.of(MAGIC, "kernel    " + kernel, "pagesize  " + pageSize, "replay    " + replay, SEPARATOR));
         lines.addAll(listing(finding));
         lines.addAll(List.of(
-                RULE,
+                SEPARATOR,
                 "oracle    " + Output.lower(failure.source()),
                 "failure   " + failure.title(),
                 "call      " + failure.call(),
@@ -143,14 +170,14 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             String kernel = reader.field("kernel");
             int pageSize = reader.pageSize();
             String replay = reader.field("replay");
-            reader.field(RULE);
+            reader.field(SEPARATOR);
             List<Program> earlier = new ArrayList<>();
             Program program = reader.program(null);
-            while (!reader.peek().equals(RULE) && reader.line < lines.size()) {
+            while (!reader.peek().equals(SEPARATOR) && reader.line < lines.size()) {
                 earlier.add(program);
                 program = reader.program(program);
             }
-            reader.field(RULE);
+            reader.field(SEPARATOR);
             return new KernelCex(kernel, pageSize, replay, new Finding(earlier, program, reader.failure(program)));
         } catch (IllegalArgumentException e) {
             throw new BadInput(name + ":" + position.applyAsInt(reader.line) + ": " + e.getMessage());
@@ -160,6 +187,11 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** A cursor in the lines. Its methods throw {@link IllegalArgumentException}, with {@code line} at the error. */
     private static final class Reader {
         private final List<String> lines;
+
+        /**
+         * The number of lines read. That is the index of the next line, and the number, counted from 1, of the last
+         * one.
+         */
         private int line;
 
         Reader(List<String> lines) {
@@ -189,6 +221,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             return Integer.parseInt(text);
         }
 
+        /** Reads a field whose value is a number from 0 to {@code max}. */
         int number(String key, int max) {
             String text = field(key);
             if (!text.matches("\\d{1,9}") || Integer.parseInt(text) > max) {
@@ -204,7 +237,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
          */
         Program program(@Nullable Program before) {
             String first = peek();
-            int at = ++line;
+            int lineNumber = ++line;
             Call setup = Program.parse(first).setup();
             if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
                 throw new IllegalArgumentException(
@@ -212,55 +245,56 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             }
             List<Call> calls = new ArrayList<>();
             while (line < lines.size()
-                    && !peek().equals(RULE)
+                    && !peek().equals(SEPARATOR)
                     && !peek().strip().startsWith(CallType.SETUP.text())) {
-                calls.add(Call.parse(lines.get(line++).replaceFirst("^\\s*\\d+", "")));
+                calls.add(Call.parse(lines.get(line++).replaceFirst(CALL_NUMBER, "")));
             }
             Program program = new Program(setup, calls);
-            requireDefined(program, at);
+            requireDefined(program, lineNumber);
             return program;
         }
 
         /** Refuses the first call that the specification does not define. */
         private void requireDefined(Program program, int setupLine) {
-            int at = setupLine;
+            int lineNumber = setupLine;
             Memory memory = Memory.initial(program.setup());
             for (Step step : program.steps()) {
                 memory = step.predict(memory);
                 if (memory == null) {
-                    line = at + 1;
+                    line = lineNumber + 1;
                     throw new IllegalArgumentException(
                             "found " + step.first() + ", expected a call that is defined for the VMAs at this point");
                 }
-                at += step.calls().size();
+                lineNumber += step.calls().size();
             }
         }
 
+        /** Reads the last part of the file, which describes how {@code program} failed. */
         Failure failure(Program program) {
-            Failure.Source source = constant(Failure.Source.values(), field("oracle"));
-            Failure titled = Failure.titled(source, Headlines.withoutTask(field("failure")));
+            Failure.Source source = parseEnum(Failure.Source.values(), field("oracle"));
+            Failure parsedTitle = Failure.titled(source, Headlines.withoutTask(field("failure")));
             int call = number("call", program.calls().size());
             String message = field("message");
-            int amount = source == Failure.Source.LEAK ? number("amount", 999_999_999) : 0;
+            int amount = source == Failure.Source.LEAK ? number("amount", MAX_LEAK_AMOUNT) : 0;
             Violation.Mismatch mismatch = call > 0 && peek().startsWith("value") ? mismatch(field("value")) : null;
-            List<String> quoted = new ArrayList<>();
+            List<String> detailLines = new ArrayList<>();
             while (line < lines.size()) {
-                quoted.add(peek().replaceFirst("^\\| ?", ""));
+                detailLines.add(peek().replaceFirst(DETAIL_PREFIX, ""));
                 field("|");
             }
-            int heading = quoted.indexOf(Failure.RACE_SECTION);
-            String detail = String.join("\n", heading < 0 ? quoted : quoted.subList(0, heading));
-            List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(quoted.subList(heading + 1, quoted.size()));
+            int heading = detailLines.indexOf(Failure.RACE_SECTION);
+            String detail = String.join("\n", heading < 0 ? detailLines : detailLines.subList(0, heading));
+            List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(detailLines.subList(heading + 1, detailLines.size()));
             return new Failure(
-                    titled.kind(),
-                    titled.subject(),
+                    parsedTitle.kind(),
+                    parsedTitle.subject(),
                     call,
                     message,
                     detail,
                     mismatch,
                     amount,
                     raceStacks,
-                    titled.rule(),
+                    parsedTitle.rule(),
                     Failure.readCounterFile(message));
         }
 
@@ -269,16 +303,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
                 throw new IllegalArgumentException(
                         "found " + text + ", expected KIND page=N granule=N found=N allowed=N");
             }
+            // The parts are the kind, the page, the granule, the value found, and the values allowed.
             String[] parts = text.split(" \\w+=");
             return new Violation.Mismatch(
-                    constant(Violation.Kind.values(), parts[0]),
+                    parseEnum(Violation.Kind.values(), parts[0]),
                     Arg.VA.parse(parts[1]),
                     Arg.GRANULE.parse(parts[2]),
                     Long.parseLong(parts[3]),
                     Stream.of(parts[4].split(",")).map(Long::valueOf).toList());
         }
 
-        private static <E extends Enum<E>> E constant(E[] values, String text) {
+        private static <E extends Enum<E>> E parseEnum(E[] values, String text) {
             List<String> names = Stream.of(values).map(Output::lower).toList();
             if (!names.contains(text)) {
                 throw new IllegalArgumentException("found " + text + ", expected " + String.join(", ", names));

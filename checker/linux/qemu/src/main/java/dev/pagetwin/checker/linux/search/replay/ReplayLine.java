@@ -20,6 +20,7 @@ final class ReplayLine {
     /** The start of a recorded command. Versions before 4.0 had no word "linux". */
     private static final Pattern RECORDED_START = Pattern.compile("pagetwin (linux )?replay ");
 
+    /** The options with a value that are kept, each with the word that replaces an unsafe value. */
     private static final Map<String, String> PLACEHOLDERS = Map.of(
             "--kernel", "IMAGE",
             "--modules", "DIR",
@@ -28,10 +29,18 @@ final class ReplayLine {
             "--tree", "TREE",
             "--patch", "SERIES",
             "--config", "FILE");
-    private static final Pattern WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
-    private static final Pattern BARE = Pattern.compile("[\\w./=+-]+");
-    /** A safe value: no option or argument file, and nothing that could end the quotes or start another command. */
-    private static final Pattern PLAIN = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
+
+    /**
+     * A word as the shell splits it: a run of quoted strings, escaped characters and characters other than white space.
+     */
+    private static final Pattern SHELL_WORD = Pattern.compile("(?:'[^']*+'|\\\\.|\\S)++");
+
+    private static final Pattern NEEDS_NO_QUOTES = Pattern.compile("[\\w./=+-]+");
+    /**
+     * A value that is safe within single quotes: a lone dash, or letters, digits, spaces and harmless punctuation. It
+     * must not begin like an option or an argument file, with a dash or an at sign.
+     */
+    private static final Pattern SAFE_VALUE = Pattern.compile("-|(?![-@])[\\p{L}\\p{N}_./=+,:@~^! -]+");
 
     private ReplayLine() {}
 
@@ -40,7 +49,7 @@ final class ReplayLine {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
         if (start.lookingAt()) {
-            WORD.matcher(recorded.substring(start.end()))
+            SHELL_WORD.matcher(recorded.substring(start.end()))
                     .results()
                     .map(MatchResult::group)
                     .forEach(words::add);
@@ -67,7 +76,7 @@ final class ReplayLine {
     /** Returns a command that {@link #rebuild} made, with a placeholder for each absolute path on the host. */
     static String portable(String command) {
         List<String> words = new ArrayList<>(
-                WORD.matcher(command).results().map(MatchResult::group).toList());
+                SHELL_WORD.matcher(command).results().map(MatchResult::group).toList());
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
             String placeholder = PLACEHOLDERS.get(option);
@@ -82,7 +91,7 @@ final class ReplayLine {
     /** The arguments of an option in a command that {@link #rebuild} made. */
     static List<String> values(String command, String option) {
         List<String> words =
-                WORD.matcher(command).results().map(MatchResult::group).toList();
+                SHELL_WORD.matcher(command).results().map(MatchResult::group).toList();
         return IntStream.range(1, words.size())
                 .filter(i -> words.get(i - 1).equals(option))
                 .mapToObj(i -> words.get(i).replace("'", ""))
@@ -92,9 +101,9 @@ final class ReplayLine {
     /** Returns a word quoted for the shell, or the placeholder if the word is not safe. */
     private static String quoted(String word, String placeholder) {
         String value = word.matches("'.*'") ? word.substring(1, word.length() - 1) : word;
-        if (!PLAIN.matcher(value).matches()) {
+        if (!SAFE_VALUE.matcher(value).matches()) {
             return placeholder;
         }
-        return BARE.matcher(value).matches() ? value : "'" + value + "'";
+        return NEEDS_NO_QUOTES.matcher(value).matches() ? value : "'" + value + "'";
     }
 }

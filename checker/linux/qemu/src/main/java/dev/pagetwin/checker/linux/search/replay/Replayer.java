@@ -21,7 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays counterexamples of either format on a kernel. Its base, if it has one, says what is a regression. */
+/**
+ * Replays a counterexample on a kernel. A program of system calls runs as it is. Steps of the specification are first
+ * translated into system calls by {@link StepReplay}.
+ *
+ * @param runner runs the kernel under test
+ * @param base runs the kernel without the patch, to tell whether a refused call is a regression; may be null
+ * @param kernel the features of the kernel under test
+ */
 public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel) {
     /** Why leaked objects cannot be seen. */
     public static final String NO_SLABS = "needs CONFIG_SLUB_DEBUG, and no KASAN";
@@ -106,6 +113,12 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         return Finding.regression(runner, unpatched, recorded.earlier(), recorded.program());
     }
 
+    /**
+     * Returns the result of a replay without a failure. It is a SKIP if the file records a slab leak that this kernel
+     * cannot count.
+     *
+     * @param varied the end of the message, which says how many other timings were tried
+     */
     private Result passed(KernelCex cex, Outcome outcome, String varied) {
         String abandoned = outcome.abandoned();
         if (!kernel.countsSlabs()

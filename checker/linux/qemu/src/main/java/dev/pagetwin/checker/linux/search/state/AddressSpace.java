@@ -25,21 +25,45 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A {@link State} on one kernel: its program, its VMAs in the specification, and where its folio is. Immutable. */
+/**
+ * A test program under construction, together with the VMAs that the specification predicts after its calls. Immutable:
+ * {@link #then} returns a new address space.
+ *
+ * <p>Each test is about one range of pages, called <em>the folio</em> here even if it consists of small pages. The
+ * class has three jobs:
+ *
+ * <ol>
+ *   <li>{@link #of} turns a {@link State} into the calls that build it on one kernel.
+ *   <li>{@link #place} turns a {@link Move}, whose pages are relative to the folio, into a call with real page numbers.
+ *   <li>{@link #observation} and {@link #readBack} give the calls that end a test: they report the states of the pages,
+ *       swap the pages out, and read them again.
+ * </ol>
+ *
+ * <p>A <em>window</em> is one of the few address ranges, each of the folio's size, to which calls may move the folio;
+ * see {@link Mapping}. A program is <em>unchecked</em> if the specification does not define one of its calls, and so
+ * does not judge its results. Addresses ({@code va}) are page numbers, and {@code mm} is the number of a process.
+ */
 public final class AddressSpace {
 
     /** Accesses use only a part of a folio with more pages than this. */
-    private static final int MAX_ACCESS = 128;
+    private static final int MAX_ACCESSED_PAGES = 128;
 
     /** The microseconds to wait for I/O. That of one folio takes a fraction of this. */
-    private static final int IO_TIME = 3000;
+    private static final int IO_WAIT_MICROSECONDS = 3000;
 
     /** The byte with which the read-back tests write protection. No move stores it. */
     private static final int PROBE_DATA = 41;
 
+    /** Positions in {@link Mapping#windows}. */
+    private static final int ADJACENT_WINDOW = 1;
+
+    private static final int MISALIGNED_WINDOW = 2;
+
     private final Capabilities kernel;
     private final Mapping mapping;
     private final List<Call> calls;
+
+    /** The specification's state after the calls. */
     private final Memory memory;
 
     private AddressSpace(Capabilities kernel, Mapping mapping, List<Call> calls, Memory memory) {
@@ -71,18 +95,23 @@ public final class AddressSpace {
         return new Program(memory.setup(), calls);
     }
 
-    /** The calls so far, followed by {@code more}. */
-    public Program program(List<Call> more) {
-        return program().then(more);
+    /** The calls so far, followed by {@code furtherCalls}. */
+    public Program program(List<Call> furtherCalls) {
+        return program().then(furtherCalls);
     }
 
     public @Nullable AddressSpace then(Move move) {
         return then(List.of(place(move)));
     }
 
-    /** The state after further calls, which may race. Null if they cannot be made, or leave no process. */
-    public @Nullable AddressSpace then(List<Call> more) {
-        Program added = new Program(memory.setup(), more);
+    /**
+     * Returns the address space after further calls, which may race. If the specification does not define them, the
+     * whole program is tried again as an unchecked one.
+     *
+     * @return null if the calls cannot be made even then, or leave no process alive
+     */
+    public @Nullable AddressSpace then(List<Call> furtherCalls) {
+        Program added = new Program(memory.setup(), furtherCalls);
         Memory after = kernel.lacks(added) == null ? memory : null;
         for (Step step : added.steps()) {
             after = after == null ? null : step.predict(after);
@@ -92,50 +121,36 @@ public final class AddressSpace {
                     ? null
                     : replaying(
                             memory.setup().with(Arg.UNCHECKED, true),
-                            program(more).calls());
+                            program(furtherCalls).calls());
         }
-        AddressSpace next = new AddressSpace(kernel, mapping, program(more).calls(), after);
+        AddressSpace next = new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
         return next.processes().isEmpty() ? null : next;
     }
 
-    /** Starts again with the same layout, and makes other calls. Null as in {@link #then(List)}. */
+    /**
+     * Builds another program with the same windows, from a setup and its calls. Returns null as {@link #then(List)}
+     * does.
+     */
     public @Nullable AddressSpace replaying(Call setup, List<Call> others) {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(others);
     }
 
-    /** The call that a move stands for here, with the error that it must return. */
+    /** Returns the call that a move stands for in this address space, with the error that it must return, if any. */
     public Call place(Move move) {
         return place(move, folio(move.call().mm()));
     }
 
     /** Places a move as if {@code folio} were all pages of the folio. */
     Call place(Move move, Range folio) {
-        Call call = move.type() == CallType.MMAP && move.part() != Part.GIVEN ? likeFirst(move.call()) : move.call();
+        Call call = move.type() == CallType.MMAP && move.part() != Part.GIVEN ? applyToFirstMmap(move.call()) : move.call();
         if (move.part() == Part.GIVEN || !memory.alive(call.mm())) {
             return call;
         }
 
-        Range range = range(move, folio);
-        int index = range.va() - folio.va();
-        Vma vma = memory.vma(call.mm(), range.va());
-        int offset;
-        if (vma.fileBacked()) {
-            offset = vma.offset();
-        } else if (move.part() == Part.NEXT) {
-            offset = range.va();
-        } else {
-            offset = index;
-        }
-        int to = switch (move.to()) {
-            case BESIDE -> window(1, folio) + index;
-            case FAR -> window(2, folio) + index;
-            case WITHIN -> {
-                if (move.type() == CallType.MREMAP) {
-                    yield range.va();
-                }
-                yield index == 0 ? folio.end() - 1 : folio.va();
-            }
-        };
+        Range range = pagesOf(move, folio);
+        int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
+        int to = destination(move, range, folio);
+        // Migrations alternate between the two NUMA nodes, so that each one moves the pages.
         long migrations = calls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)
                 .count();
@@ -144,13 +159,39 @@ public final class AddressSpace {
                 .with(Arg.TO, to)
                 .with(Arg.GROW, move.to() == Move.Destination.WITHIN)
                 .with(Arg.NODE, migrations % 2 == 0)
-                .with(Arg.CHILD, freeProcess())
+                .with(Arg.CHILD, freeProcessNumber())
                 .with(Arg.SWAP, (call.has(Arg.SWAP) ? call : memory.setup()).get(Arg.SWAP));
         return memory.unchecked() ? placed : Errors.expecting(memory, placed);
     }
 
-    /** The arguments of an mmap say how it differs from the first one. One that both have goes back to its default. */
-    private Call likeFirst(Call changes) {
+    /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
+    private static int fileOffset(Move move, Range range, Range folio, Vma vma) {
+        if (vma.fileBacked()) {
+            return vma.offset();
+        }
+        return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
+    }
+
+    /** Returns the page to which a move takes {@code range}. Calls that move no pages ignore it. */
+    private int destination(Move move, Range range, Range folio) {
+        int indexInFolio = range.va() - folio.va();
+        return switch (move.to()) {
+            case BESIDE -> windowStart(ADJACENT_WINDOW, folio) + indexInFolio;
+            case FAR -> windowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
+            case WITHIN -> {
+                if (move.type() == CallType.MREMAP) {
+                    yield range.va();
+                }
+                yield indexInFolio == 0 ? folio.end() - 1 : folio.va();
+            }
+        };
+    }
+
+    /**
+     * Returns the mmap that a move stands for. The move's arguments are changes to the mmap that first mapped the
+     * folio. An argument that has the same value in both is toggled back to its default.
+     */
+    private Call applyToFirstMmap(Call changes) {
         Call mmap = mapping.mmap();
         for (Arg arg : CallType.MMAP.args()) {
             if (changes.has(arg)) {
@@ -160,7 +201,8 @@ public final class AddressSpace {
         return mmap;
     }
 
-    private Range range(Move move, Range folio) {
+    /** Returns the part of the folio that a move acts on. An access to a very large folio is cut to two pages. */
+    private Range pagesOf(Move move, Range folio) {
         int size = folio.len();
         Range range = switch (move.part()) {
             case WHOLE, GIVEN -> folio;
@@ -173,13 +215,13 @@ public final class AddressSpace {
                         : folio.page(size / 2);
             case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
         };
-        return move.type().access() && size > MAX_ACCESS
+        return move.type().access() && size > MAX_ACCESSED_PAGES
                 ? new Range(range.mm(), range.va(), Math.min(range.len(), 2))
                 : range;
     }
 
     /** The first page of a window, or 0 if the folio is there already. */
-    private int window(int index, Range folio) {
+    private int windowStart(int index, Range folio) {
         int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));
         return va == folio.va() ? 0 : va;
     }
@@ -197,8 +239,8 @@ public final class AddressSpace {
         return new Range(mm, va[mm], mapping.size());
     }
 
-    /** The first process that is not alive, or else the last. */
-    private int freeProcess() {
+    /** Returns the number for the child of a fork: the first that is not in use, or else the last. */
+    private int freeProcessNumber() {
         int mm = 0;
         while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {
             mm++;
@@ -213,7 +255,10 @@ public final class AddressSpace {
                 .toList();
     }
 
-    /** For each process its folio, and the other windows in which it has a VMA. */
+    /**
+     * Returns the ranges to observe and read back: for each process its folio, and each other window in which it has a
+     * VMA.
+     */
     private List<Range> windows() {
         Set<Range> windows = new LinkedHashSet<>();
         for (int mm : processes()) {
@@ -237,7 +282,10 @@ public final class AddressSpace {
         return memory;
     }
 
-    /** Equal for programs that count as one state: the observed pages, their VMAs, and the calls that no page shows. */
+    /**
+     * Returns a digest by which the search recognises a state that it has reached before. The digest covers the VMAs,
+     * the observed pages, and those calls whose effect no observation shows.
+     */
     public String key(List<PageState> pages) {
         return Digest.of(List.of(
                         windows().stream()
@@ -273,47 +321,55 @@ public final class AddressSpace {
     }
 
     /**
-     * A call that drains the LRU batches. move_pages() does that even for the hole before the last window. So does
-     * observing the system, but that is slower, and can hide a leaked page.
+     * Returns a call that drains the per-CPU LRU batches. move_pages() does that even for an unmapped page, so it is
+     * called on the hole before the last window. Observing the system's counters drains them too, but is only the
+     * fallback, since it is slower and can hide a leaked page.
      */
     Call drain() {
-        Call migrate = byAny(CallType.MIGRATE).with(Arg.VA, 2 * mapping.size());
+        Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, 2 * mapping.size());
         return memory.defines(migrate) && kernel.lacks(memory.setup(), migrate) == null ? migrate : observe("system");
     }
 
     /** A call that reports an {@link Arg#VIEW}. */
     public Call observe(String view) {
-        return byAny(CallType.OBSERVE).with(Arg.VIEW, view);
+        return byFirstProcess(CallType.OBSERVE).with(Arg.VIEW, view);
     }
 
-    /** The calls that swap the pages out and read them back, which shows lost dirty bits and tags. */
+    /**
+     * Returns the calls that swap the pages out and read them back, which shows lost dirty bits and tags. After mlock
+     * or with hugetlb, a last call checks the kernel's accounting.
+     */
     public List<Call> readBack() {
-        int last = processes().get(0);
-        List<Range> own =
-                windows().stream().filter(window -> window.mm() == last).toList();
+        int survivor = processes().get(0);
+        List<Range> survivorWindows =
+                windows().stream().filter(window -> window.mm() == survivor).toList();
         List<Call> reading = new ArrayList<>();
         if (processes().size() > 1) {
-            // MADV_PAGEOUT passes over a page that two processes map, so the others read theirs and leave.
-            List<Range> others = windows().subList(own.size(), windows().size());
+            // MADV_PAGEOUT skips a page that two processes map, so all processes but one read their pages and exit.
+            List<Range> others = windows().subList(survivorWindows.size(), windows().size());
             reading.addAll(readBack(others));
             processes().stream()
                     .skip(1)
                     .forEach(mm -> reading.add(Call.of(CallType.EXIT).with(Arg.MM, mm)));
         }
-        reading.addAll(readBack(own));
+        reading.addAll(readBack(survivorWindows));
         reading.addAll(readFileBack());
         if (memory.hugetlb() || hasCalled(CallType.MLOCK)) {
-            reading.add(byAny(memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK));
+            reading.add(byFirstProcess(memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK));
         }
         return reading;
     }
 
-    /** MADV_PAGEOUT does not find the pages of a file that the last call has unmapped, so they are mapped again. */
+    /**
+     * If the last call may have unmapped the pages of a shared file, returns calls that map them again, and read them
+     * before and after an eviction. MADV_PAGEOUT would not find them unmapped.
+     */
     private List<Call> readFileBack() {
         CallType last = calls.get(calls.size() - 1).type();
         Call mmap = mapping.mmap().with(Arg.MM, processes().get(0));
         boolean unmaps = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
-        if (!unmaps || !mmap.is(Arg.MAP, "shared") || memory.hugetlb() || !memory.defines(mmap)) {
+        boolean isEvictableFile = mmap.is(Arg.MAP, "shared") && !memory.hugetlb();
+        if (!unmaps || !isEvictableFile || !memory.defines(mmap)) {
             return List.of();
         }
         List<Call> reads = samples(mmap.range()).stream()
@@ -324,6 +380,10 @@ public final class AddressSpace {
                 .toList();
     }
 
+    /**
+     * Returns the calls that evict some windows and read sample pages of each. A page is made readable first if need
+     * be, and is also read by the KVM guest if that has stored tags.
+     */
     private List<Call> readBack(List<Range> windows) {
         List<Call> reading = eviction(
                 windows.stream().flatMap(window -> accessed(window).stream()).toList());
@@ -344,19 +404,25 @@ public final class AddressSpace {
         return reading;
     }
 
-    /** A store shows whether userfaultfd protects a page. In asynchronous mode only pagemap does. */
+    /**
+     * Returns the calls that show whether userfaultfd write-protects the pages. A store shows that, except in
+     * asynchronous mode, where pagemap is asked before and after the stores.
+     */
     private List<Call> probeWriteProtection(List<Range> windows, List<Range> pages) {
-        List<Call> counts = windows.stream()
+        List<Call> protectionQueries = windows.stream()
                 .map(window -> on(Call.of(CallType.UFFD_PROTECTED), window))
                 .filter(count -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(count))
                 .toList();
-        List<Call> probing = new ArrayList<>(counts);
+        List<Call> probing = new ArrayList<>(protectionQueries);
         pages.forEach(page -> probing.add(on(Call.of(CallType.STORE), page).with(Arg.DATA, PROBE_DATA)));
-        counts.forEach(count -> probing.add(count.with(Arg.SCAN, true)));
+        protectionQueries.forEach(count -> probing.add(count.with(Arg.SCAN, true)));
         return probing;
     }
 
-    /** A batch that is off by one shows only at the edges of the last call's range. */
+    /**
+     * Returns the sample pages of a window, and the pages on both sides of each end of the last call's range. An
+     * off-by-one error in a batched PTE operation shows only there.
+     */
     private Stream<Range> pagesToRead(Range window) {
         Range last = calls.get(calls.size() - 1).range();
         Stream<Range> edges = Stream.of(last.va() - 1, last.va(), last.end() - 1, last.end())
@@ -373,9 +439,9 @@ public final class AddressSpace {
             evicting.addAll(awaitIo());
             // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
             if ((memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM)) && kernel.has(Feature.MEMCG)) {
-                Call age = byAny(CallType.INSPECT).with(Arg.WALK, "clear_refs");
+                Call age = byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs");
                 int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
-                Call reclaim = byAny(CallType.RECLAIM).with(Arg.LEN, pages);
+                Call reclaim = byFirstProcess(CallType.RECLAIM).with(Arg.LEN, pages);
                 evicting.addAll(hasCalled(CallType.KSM) ? List.of(age, reclaim) : List.of(reclaim));
             }
         }
@@ -384,7 +450,7 @@ public final class AddressSpace {
 
     /** The call that waits for swap I/O, or none if all I/O is synchronous. */
     public List<Call> awaitIo() {
-        return memory.setup().has(Arg.SLOW_IO) ? List.of(byAny(CallType.SLEEP).with(Arg.WAIT, IO_TIME)) : List.of();
+        return memory.setup().has(Arg.SLOW_IO) ? List.of(byFirstProcess(CallType.SLEEP).with(Arg.WAIT, IO_WAIT_MICROSECONDS)) : List.of();
     }
 
     private boolean hasCalled(CallType type) {
@@ -395,15 +461,17 @@ public final class AddressSpace {
         return memory.vma(page.mm(), page.va());
     }
 
-    private Call byAny(CallType type) {
+    /** Returns a call by the first live process, for calls whose process does not matter. */
+    private Call byFirstProcess(CallType type) {
         return Call.of(type).with(Arg.MM, processes().get(0));
     }
 
     /** The pages of a window that accesses use: all, or three of a large one. */
     static List<Range> accessed(Range window) {
-        return window.len() <= MAX_ACCESS ? List.of(window) : samples(window);
+        return window.len() <= MAX_ACCESSED_PAGES ? List.of(window) : samples(window);
     }
 
+    /** Returns the head, middle and tail page of a window. */
     private static List<Range> samples(Range window) {
         return PageState.samples(0, window.len()).stream()
                 .distinct()

@@ -22,10 +22,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * The moves that can follow a state, from the call table. {@link AddressSpace#then} may still refuse a few.
+ * The {@link Move}s that a search may make in a state. They are generated from the {@link CallTable}, and filtered by
+ * what the kernel supports and the state allows. {@link AddressSpace#then} may still refuse a few.
  *
- * @param all each call with each of its flags and modes, on the whole folio and on its parts, by each process
- * @param builders the moves that lead to other page states
+ * <p>A <em>variant</em> of a call differs from the plain call in one flag or mode.
+ *
+ * @param all each variant of each call, on the whole folio and on its parts, by each process
+ * @param builders the few moves that put pages into other states, and so are worth following with further moves
  */
 public record Alphabet(List<Move> all, List<Move> builders) {
     /** A call with more variants makes only its plain one on parts of a folio. */
@@ -35,14 +38,23 @@ public record Alphabet(List<Move> all, List<Move> builders) {
      * The data and the tag that moves store. Both differ from the contents of a start state, so that a lost write
      * shows.
      */
-    private static final int NEW_DATA = 40, NEW_TAG = 12;
+    private static final int NEW_DATA = 40;
+
+    private static final int NEW_TAG = 12;
 
     /** The arguments that make no variants of a call. */
-    private static final Set<Arg> FIXED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
+    private static final Set<Arg> NOT_VARIED = EnumSet.of(Arg.MM, Arg.CHILD, Arg.ERROR, Arg.KILL, Arg.VARY, Arg.MOVE);
 
-    private static final Map<Context, Alphabet> KNOWN = new ConcurrentHashMap<>();
+    private static final Map<Context, Alphabet> CACHE = new ConcurrentHashMap<>();
 
-    /** All that an alphabet depends on. */
+    /**
+     * All that an alphabet depends on. Many states have the same context, so it is the key of the cache.
+     *
+     * @param conditions the properties of the program on which the weights in the call table depend
+     * @param processes the numbers of the live processes
+     * @param registered whether a range is registered with userfaultfd
+     * @param pinned whether a page is pinned
+     */
     private record Context(
             Capabilities kernel,
             Set<Condition> conditions,
@@ -50,15 +62,19 @@ public record Alphabet(List<Move> all, List<Move> builders) {
             boolean registered,
             boolean pinned) {
 
-        /** A call applies where random programs would draw it. One on the file or the system needs only one caller. */
+        /**
+         * Whether a move belongs to the alphabet. Its call must be one that a random program could draw here, and the
+         * kernel must support it. A call on the file or the whole system is left to the first process.
+         */
         boolean allows(Move move) {
             CallType type = move.type();
             CallRow row = CallTable.row(type);
-            boolean global = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
-            boolean drawn = type == CallType.SLEEP
+            boolean actsOnFileOrSystem = !type.takes(Arg.VA) && (type.invisible() || type.takes(Arg.OFF));
+            boolean applies = type == CallType.SLEEP
                     || type == CallType.READ
                     || row.weight().in(conditions) > 0;
-            if (!drawn || global && move.call().mm() != Collections.min(processes)) {
+            boolean isRedundant = actsOnFileOrSystem && move.call().mm() != Collections.min(processes);
+            if (!applies || isRedundant) {
                 return false;
             }
             Call call = move.call().with(Arg.SWAP, kernel.anySwapDevice());
@@ -75,6 +91,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
             };
         }
 
+        /** Returns the allowed moves, once for each process. */
         List<Move> byEachProcess(List<Move> moves) {
 
             return processes.stream()
@@ -125,11 +142,12 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 processes.remove(move.call().mm());
             }
         }
-        return KNOWN.computeIfAbsent(
+        return CACHE.computeIfAbsent(
                 new Context(kernel, conditions, processes, registered, pinned),
                 context -> new Alphabet(context.byEachProcess(MOVES), context.byEachProcess(BUILDERS)));
     }
 
+    /** Returns the moves of one type of call: its variants, on parts of the folio, with each destination. */
     private static Stream<Move> moves(CallType type) {
         List<Call> variants = variants(type);
         List<Part> parts = parts(type);
@@ -145,6 +163,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         return moves.stream();
     }
 
+    /** Returns the parts of the folio that a type of call can act on. The first is the one that all variants use. */
     private static List<Part> parts(CallType type) {
         if (!type.takes(Arg.VA) && !type.takes(Arg.OFF)) {
             return List.of(Part.WHOLE);
@@ -166,7 +185,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         Call plain = Call.of(type);
         Set<Call> variants = new LinkedHashSet<>(List.of(plain));
         for (Arg arg : type.args()) {
-            if (!FIXED.contains(arg)) {
+            if (!NOT_VARIED.contains(arg)) {
                 arg.words().forEach(word -> variants.add(plain.with(arg, word)));
             }
         }

@@ -16,42 +16,63 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Builds {@link StartStates#covering} greedily. Each state starts from a combination that is not covered yet, and each
- * further dimension takes the value that covers the most others. A pair is a triple whose last two values are equal.
+ * Builds a covering array for {@link StartStates#covering}: a short list of start states in which every valid
+ * <em>combination</em> of values occurs. A combination is a pair of values of any two dimensions, or a triple of values
+ * of dimensions that describe the page itself.
+ *
+ * <p>The algorithm is greedy:
+ *
+ * <ol>
+ *   <li>Take a random combination that no state covers yet.
+ *   <li>For each other dimension, in random order, add the value that covers the most further combinations and keeps
+ *       the state valid.
+ *   <li>Mark the combinations of the new state as covered, and repeat.
+ * </ol>
+ *
+ * <p>Two kinds of state are weak tests. In an <em>unchecked</em> state the specification does not judge reads. In a
+ * <em>halved</em> state only half of the pages have one of the values. Such a state covers only the combinations that
+ * contain a value that makes it weak.
  */
 final class CoveringArray {
-    private static final int COUNT = Dimension.VALUES.size();
+    private static final int VALUE_COUNT = Dimension.VALUES.size();
 
     /** The values that make the halves of a state differ. */
-    private static final Set<Value> HALVING = Dimension.VALUES.stream()
+    private static final Set<Value> HALVING_VALUES = Dimension.VALUES.stream()
             .filter(value -> {
                 StartState state = StartState.DEFAULT.with(List.of(value));
                 return state.halvedValue() != null || state.usesLowerHalf();
             })
             .collect(Collectors.toSet());
 
-    private final Function<List<Value>, @Nullable StartState> complete;
+    private final Function<List<Value>, @Nullable StartState> completeState;
+
+    /** The combinations that no state covers yet, numbered by {@link #encode}. */
     private final BitSet uncovered = new BitSet();
+
     private final Dice dice;
 
-    /** {@code complete} gives a valid state with some values, or null. */
-    CoveringArray(Function<List<Value>, @Nullable StartState> complete, Dice dice) {
+    /**
+     * Prepares to build one array.
+     *
+     * @param completeState returns the plainest valid state that has the given values, or null if there is none
+     */
+    CoveringArray(Function<List<Value>, @Nullable StartState> completeState, Dice dice) {
         this.dice = dice;
-        this.complete = complete;
+        this.completeState = completeState;
     }
 
     List<StartState> build() {
-        Dimension.VALUES.forEach(value -> combinations(value, Dimension.VALUES, uncovered::set));
+        Dimension.VALUES.forEach(value -> forEachCombination(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
-            StartState state = uncovered.get(combination) ? stateWith(new ArrayList<>(values(combination))) : null;
+            StartState state = uncovered.get(combination) ? stateWith(new ArrayList<>(decode(combination))) : null;
             if (state != null) {
                 states.add(state);
             }
             uncovered.clear(combination);
         }
         Set<StartState> ordered = new LinkedHashSet<>();
-        StartState plainest = complete.apply(List.of());
+        StartState plainest = completeState.apply(List.of());
         if (plainest != null) {
             ordered.add(plainest);
         }
@@ -64,41 +85,47 @@ final class CoveringArray {
         return List.copyOf(ordered);
     }
 
-    /** Extends some values to a state. An unchecked or halved state is a weak test, so it covers only what needs it. */
+    /**
+     * Adds a value of each missing dimension to {@code chosen}, and marks the combinations that this covers. Returns
+     * the resulting state, or null if no valid state has the initial values.
+     */
     private @Nullable StartState stateWith(List<Value> chosen) {
-        StartState plainest = complete.apply(chosen);
+        StartState plainest = completeState.apply(chosen);
         if (plainest == null) {
             return null;
         }
         boolean unchecked = plainest.values().stream().anyMatch(Value::unchecked);
         boolean halved = plainest.halvedValue() != null;
-        IntPredicate counts = combination -> uncovered.get(combination)
-                && (!unchecked || values(combination).stream().anyMatch(Value::unchecked))
-                && (!halved || values(combination).stream().anyMatch(CoveringArray::halves));
+        IntPredicate isNewlyCovered = combination -> uncovered.get(combination)
+                && (!unchecked || decode(combination).stream().anyMatch(Value::unchecked))
+                && (!halved || decode(combination).stream().anyMatch(CoveringArray::halves));
         for (Dimension dimension : dice.shuffled(Dimension.ALL)) {
             if (Collections.disjoint(chosen, dimension.values())) {
-                choose(dimension, chosen, counts);
+                addBestValue(dimension, chosen, isNewlyCovered);
             }
         }
         for (Value value : chosen) {
-            combinations(value, chosen, combination -> {
-                if (counts.test(combination)) {
+            forEachCombination(value, chosen, combination -> {
+                if (isNewlyCovered.test(combination)) {
                     uncovered.clear(combination);
                 }
             });
         }
-        return complete.apply(chosen);
+        return completeState.apply(chosen);
     }
 
-    /** Where nothing is gained the default mostly stays, since unusual values mask each other. */
-    private void choose(Dimension dimension, List<Value> chosen, IntPredicate counts) {
+    /**
+     * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. Values that weaken
+     * the state come last. Ties mostly go to the default, since unusual values mask each other's bugs.
+     */
+    private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
         List<Value> candidates = !dimension.rare() && dice.oneIn(3)
                 ? dice.shuffled(dimension.values())
                 : new ArrayList<>(dimension.values());
-        int[] gains = new int[COUNT];
+        int[] gains = new int[VALUE_COUNT];
         for (Value value : candidates) {
-            combinations(value, chosen, combination -> {
-                if (counts.test(combination)) {
+            forEachCombination(value, chosen, combination -> {
+                if (isNewlyCovered.test(combination)) {
                     gains[value.id()]++;
                 }
             });
@@ -108,7 +135,7 @@ final class CoveringArray {
                 .thenComparingInt(value -> -gains[value.id()]));
         for (Value value : candidates) {
             chosen.add(value);
-            if (complete.apply(chosen) != null) {
+            if (completeState.apply(chosen) != null) {
                 return;
             }
             chosen.remove(value);
@@ -116,44 +143,46 @@ final class CoveringArray {
     }
 
     /** Passes on the number of each pair and triple that a value forms with others. */
-    private static void combinations(Value value, List<Value> others, IntConsumer action) {
+    private static void forEachCombination(Value value, List<Value> others, IntConsumer action) {
         for (Value second : others) {
             if (second.dimension() == value.dimension()) {
                 continue;
             }
-            action.accept(number(value.id(), second.id(), Math.max(value.id(), second.id())));
+            // A pair is encoded as a triple that repeats its greater id.
+            action.accept(encode(value.id(), second.id(), Math.max(value.id(), second.id())));
             if (!ofPage(value) || !ofPage(second)) {
                 continue;
             }
             for (Value third : others) {
                 if (third.dimension() > second.dimension() && third.dimension() != value.dimension() && ofPage(third)) {
-                    action.accept(number(value.id(), second.id(), third.id()));
+                    action.accept(encode(value.id(), second.id(), third.id()));
                 }
             }
         }
     }
 
     private static boolean halves(Value value) {
-        return HALVING.contains(value);
+        return HALVING_VALUES.contains(value);
     }
 
+    /** Whether a value's dimension describes the page itself, so that its triples are covered too. */
     private static boolean ofPage(Value value) {
         return Dimension.ALL.get(value.dimension()).ofPage();
     }
 
     /**
-     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #COUNT}.
+     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #VALUE_COUNT}.
      */
-    private static int number(int a, int b, int c) {
-        int min = Math.min(a, Math.min(b, c));
+    private static int encode(int a, int b, int c) {
+        int smallest = Math.min(a, Math.min(b, c));
         int greatest = Math.max(a, Math.max(b, c));
-        int middle = a + b + c - min - greatest;
-        return (min * COUNT + middle) * COUNT + greatest;
+        int middle = a + b + c - smallest - greatest;
+        return (smallest * VALUE_COUNT + middle) * VALUE_COUNT + greatest;
     }
 
-    /** The inverse of {@link #number}. */
-    private static List<Value> values(int number) {
-        return IntStream.of(number / COUNT / COUNT, number / COUNT % COUNT, number % COUNT)
+    /** The inverse of {@link #encode}. */
+    private static List<Value> decode(int number) {
+        return IntStream.of(number / VALUE_COUNT / VALUE_COUNT, number / VALUE_COUNT % VALUE_COUNT, number % VALUE_COUNT)
                 .distinct()
                 .mapToObj(Dimension.VALUES::get)
                 .toList();

@@ -10,16 +10,19 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One way in which start states differ: a section of {@code dimensions.txt}, which describes the format.
+ * One property in which start states differ, such as {@code backing} (anonymous, shared, private...) or {@code folio}
+ * (small, mthp, pmd...). A {@link StartState} has one {@link Value} of each dimension. Each dimension is a section of
+ * the resource {@code dimensions.txt}, whose header describes the format.
  *
- * @param ofPage whether it is about the page itself
- * @param rare whether its other values are used only where a pair needs them
+ * @param ofPage whether it describes the page itself, so that triples of such values are tested, and not only pairs
+ * @param rare whether its non-default values are slow or weaken the checks, and so are used only to cover a pair
  * @param values the default first
  */
 public record Dimension(String name, boolean ofPage, boolean rare, List<Value> values) {
     /** All dimensions, in the order in which their steps are made. */
     public static final List<Dimension> ALL = DimensionParser.parse(Resource.text(Dimension.class, "dimensions.txt"));
 
+    /** The values of all dimensions, indexed by {@link Value#id}. */
     public static final List<Value> VALUES =
             ALL.stream().flatMap(dimension -> dimension.values.stream()).toList();
 
@@ -68,7 +71,12 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
     /** A need, step or claim that applies only in states in which all conditions of the guard hold. */
     public record Guarded<T>(List<String> guard, T item) {}
 
-    /** A dimension has one of some values, given as a mask of their positions. */
+    /**
+     * The condition that a dimension has one of some values.
+     *
+     * @param dimension an index in {@link #ALL}
+     * @param mask bit n is set if the dimension's n-th value satisfies the condition
+     */
     record Condition(int dimension, long mask) {
         private static final Map<String, Condition> PARSED = new ConcurrentHashMap<>();
 
@@ -79,6 +87,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
         /** Parses {@code place=swap,mapped} or {@code place!=swap}. */
         static Condition parse(String text) {
             return PARSED.computeIfAbsent(text, unused -> {
+                // The first word is the dimension's name, and the others are values.
                 String[] words = text.split("!?=|,");
                 long mask = Stream.of(words)
                         .skip(1)
@@ -96,6 +105,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             return (mask >> position(values.get(dimension)) & 1) != 0;
         }
 
+        /** Returns the index of a value within its dimension. */
         private static int position(Value value) {
             return value.id - ALL.get(value.dimension).values.get(0).id;
         }

@@ -12,10 +12,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The settings of a start state, and the layout of its addresses.
+ * The first two calls of a start state's program, and the layout of its addresses.
  *
+ * <p>The folio under test is mapped at page 0. Calls such as mremap can move it to other <em>windows</em>, which are
+ * address ranges of its size. For a folio of 4 pages, the windows begin at page 0, at page 4 (adjacent) and at page 9
+ * (misaligned, after a hole).
+ *
+ * @param setup the call that configures the guest for the program
  * @param mmap maps the folio at page 0
- * @param windows the first pages of the places where the folio can be: its own, the next, and a misaligned one
+ * @param windows the first page of each window
  */
 record Mapping(Call setup, Call mmap, List<Integer> windows) {
     /** The pages that stand for a folio where there are no large ones. */
@@ -26,6 +31,10 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
     private static final Map<String, Arg> ARGS =
             Stream.of(Arg.values()).collect(Collectors.toMap(Arg::text, arg -> arg));
 
+    /**
+     * Builds the calls from the settings of the values, such as {@code order=CONT}. Each call ignores arguments that it
+     * does not take.
+     */
     static Mapping of(Capabilities kernel, List<Value> values) {
         Call setup = Call.of(CallType.SETUP).with(Arg.SWAP, kernel.anySwapDevice());
         Call mmap = Call.of(CallType.MMAP);
@@ -47,7 +56,10 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
                 windows);
     }
 
-    /** For hugetlb it counts huge pages: two where they are small, and else one. */
+    /**
+     * Returns the number of pages to map. With hugetlb the unit is a huge page: two are mapped if they are small, and
+     * else one.
+     */
     private static int folioPages(Capabilities kernel, Call setup) {
         if (!setup.has(Arg.HUGETLB)) {
             return Math.max(SMALL_PAGES, 1 << setup.get(Arg.ORDER));

@@ -10,8 +10,12 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.Locale;
 
 /**
- * A call whose pages are given relative to the folio, so that it can be made in any state. It is written like {@code
- * mremap dontunmap=yes head far}.
+ * A call whose pages are given relative to the folio under test, so that it can be made in any state.
+ * {@link AddressSpace#place} turns it into a call with real addresses. A move is written like
+ * {@code mremap dontunmap=yes head far}: the call, the part and the destination.
+ *
+ * @param part the pages of the folio that the call acts on
+ * @param to where the call moves them, if it moves pages
  */
 public record Move(Call call, Part part, Destination to) {
     /** Does nothing. Its transition stands for the calls that build the state, and those that read it back. */
@@ -27,6 +31,9 @@ public record Move(Call call, Part part, Destination to) {
         WITHIN
     }
 
+    /** A space before a word without "=". Such a word is a part or a destination, and not an argument. */
+    private static final String SPACE_BEFORE_BARE_WORD = " (?=[a-z]+( |$))";
+
     public static Move of(Call call, Part part) {
         return new Move(call, part, Destination.BESIDE);
     }
@@ -37,7 +44,7 @@ public record Move(Call call, Part part, Destination to) {
      * @throws IllegalArgumentException if the call, the part or the destination does not exist
      */
     public static Move parse(String text) {
-        String[] words = text.split(" (?=[a-z]+( |$))");
+        String[] words = text.split(SPACE_BEFORE_BARE_WORD);
         return new Move(
                 Call.parse(words[0]),
                 words.length > 1 ? Part.valueOf(words[1].toUpperCase(Locale.ROOT)) : Part.WHOLE,

@@ -9,16 +9,21 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One schedule: a call that others interrupt.
+ * The program of one race. A first thread makes a call. After {@link Arg#DELAY} instructions it is interrupted, and a
+ * second thread makes one or more calls. A race with its timing set is also called a <em>schedule</em>.
  *
  * @param path what runs before the race; the VM is saved there
  * @param calls the interrupted call, with its {@link Arg#DELAY}, and those of the second thread
  * @param observation the calls that report the outcome
+ * @param readBack the calls that then swap the pages out and read them back
  * @param unchecked whether the specification leaves the race open, so that only crashes, TLB rules and invariants judge
  *     it
  */
 public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
-    /** A paused program can go on with a race only if it has had one. */
+    /**
+     * An empty race of two sleeps, with which each path begins. The executor can continue a paused program with a race
+     * only if the program has had a race before.
+     */
     public static final List<Call> FIRST_RACE =
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
@@ -52,7 +57,13 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
                 : setup.with(Arg.CPUS, cpus).with(Arg.KMEM, true).with(Arg.LIMIT, 0);
     }
 
-    /** Returns this race with another {@link Arg#DELAY} and {@link Arg#RESUME}. */
+    /**
+     * Returns this race with other timing.
+     *
+     * @param delay the instructions after which the first call is interrupted
+     * @param resume the instructions of the second call after which the first thread continues, or 0 for no such second
+     *     preemption
+     */
     public Race at(int delay, int resume) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(0, calls.get(0).with(Arg.DELAY, Math.max(0, delay)));
@@ -60,7 +71,10 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
         return new Race(path, timed, observation, readBack, unchecked);
     }
 
-    /** Returns this race with another {@link Arg#RESUME_FLUSH}. */
+    /**
+     * Returns this race with {@link Arg#RESUME_FLUSH} set, so that the second call is suspended in its {@code nth} TLB
+     * flush.
+     */
     public Race inFlush(int nth) {
         List<Call> timed = new ArrayList<>(calls);
         timed.set(1, calls.get(1).with(Arg.RESUME_FLUSH, nth));

@@ -10,7 +10,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One value of each {@link Dimension}, in their order. {@link StartStates} knows which are valid. */
+/**
+ * The state in which a test begins: one mapped folio and its surroundings. It has one value of each {@link Dimension},
+ * in the order of the dimensions, and is written like {@code backing=shared,folio=pmd}, without the defaults. Not every
+ * combination can be built; {@link StartStates} knows which are valid.
+ *
+ * <p>A state is <em>halved</em> if the dimension {@code half} names another dimension. Only one half of the pages then
+ * gets that dimension's value. A <em>claim</em> is what the kernel should report about a page once a value is built;
+ * see {@link PageClaim}.
+ */
 public record StartState(List<Value> values) {
     public static final StartState DEFAULT = new StartState(
             Dimension.ALL.stream().map(dimension -> dimension.values().get(0)).toList());
@@ -86,7 +94,8 @@ public record StartState(List<Value> values) {
     }
 
     /**
-     * If the halves differ, only the claims of the dimension {@code half} apply. The others are about a uniform folio.
+     * Returns the claims of a value that apply in this state. In a halved state only those of the dimension
+     * {@code half} do, since the others assume a uniform folio.
      */
     private List<PageClaim> claims(Value value) {
         return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();

@@ -12,7 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns a start state into the calls that build it: an mmap, and then the steps of each value. */
+/**
+ * Turns a {@link StartState} into the calls that build it: first an mmap, and then the {@link BuildStep}s that
+ * {@code dimensions.txt} lists for each value. In a halved state, the steps of the
+ * {@link StartState#halvedValue halved value} act on only one half of the pages.
+ */
 final class StartStateBuilder {
     private static final Move STORE = Move.parse("store data=1 vary=by-page");
 
@@ -88,6 +92,7 @@ final class StartStateBuilder {
         };
     }
 
+    /** Returns the calls that store to the start of each page, and for a file also to its last granule. */
     private List<Call> write(Range pages, AddressSpace space) {
         List<Call> stores = new ArrayList<>();
         if (Mapping.mapsFile(mapping.mmap())) {
@@ -98,6 +103,10 @@ final class StartStateBuilder {
         return stores;
     }
 
+    /**
+     * Returns the calls for a move on some pages. An access to all pages of a very large folio becomes accesses to a
+     * few.
+     */
     private static List<Call> place(Move move, Range pages, AddressSpace space) {
         if (move.type().access() && move.part() == Part.WHOLE) {
             return AddressSpace.accessed(pages).stream()

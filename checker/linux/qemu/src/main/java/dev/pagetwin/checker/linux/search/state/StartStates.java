@@ -16,13 +16,33 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The valid start states of one kernel. Immutable. */
+/**
+ * Knows which {@link StartState}s can be built on one kernel, and finds a valid state near a wanted one. Immutable.
+ *
+ * <p>This is a small constraint solver. The constructor lists the {@link Conflict}s of each value. They come from the
+ * {@code needs} lines of {@code dimensions.txt}, from features that the kernel lacks, and from the limits of the
+ * executor, the program that makes the calls in the guest. A state is valid if no conflict of its values applies.
+ * {@link #vary} resolves conflicts by backtracking.
+ */
 public final class StartStates {
-    private static final int HALF = StartState.DEFAULT.get("half").dimension();
-    private static final List<Condition> ALWAYS = List.of();
+    private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
+    
+    /** Rules out a value in each state in which all of the conditions hold. */
+    private record Conflict(List<Condition> conditions) {
+        static final Conflict ALWAYS = new Conflict(List.of());
 
-    /** The combinations of conditions that rule out each value, indexed by its id. */
-    private final List<List<List<Condition>>> conflicts = new ArrayList<>();
+        boolean appliesTo(List<Value> values) {
+            for (Condition condition : conditions) {
+                if (!condition.holdsIn(values)) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    /** The conflicts of each value, indexed by its id. */
+    private final List<List<Conflict>> conflictsByValue = new ArrayList<>();
 
     private final Map<Value, Feature> unsupported = new LinkedHashMap<>();
 
@@ -31,18 +51,18 @@ public final class StartStates {
                 .map(value -> Mapping.of(kernel, List.of(value)))
                 .toList();
         for (Value value : Dimension.VALUES) {
-            List<List<Condition>> ruledOutBy = violationsOfNeeds(value);
+            List<Conflict> ruledOutBy = violationsOfNeeds(value);
             Mapping mapping = mappings.get(value.id());
             Feature missing = kernel.lacks(new Program(mapping.setup(), List.of(mapping.mmap())).then(callsOf(value)));
             if (missing == null) {
                 for (Value other : incompatibleValues(kernel, value, mappings)) {
-                    ruledOutBy.add(List.of(Condition.is(other)));
+                    ruledOutBy.add(new Conflict(List.of(Condition.is(other))));
                 }
             } else {
                 unsupported.put(value, missing);
-                ruledOutBy.add(ALWAYS);
+                ruledOutBy.add(Conflict.ALWAYS);
             }
-            conflicts.add(ruledOutBy);
+            conflictsByValue.add(ruledOutBy);
         }
     }
 
@@ -56,8 +76,8 @@ public final class StartStates {
                 break;
             }
             Mapping mapping = mappings.get(other.id());
-            if (!runTogether(kernel, value, other)
-                    || lacksACall(kernel, new Program(mapping.setup(), calls))
+            if (!settingsAreCompatible(kernel, value, other)
+                    || lacksAnyCall(kernel, new Program(mapping.setup(), calls))
                     || needsTwoPages && mapping.size() < 2) {
                 incompatible.add(other);
             }
@@ -65,29 +85,32 @@ public final class StartStates {
         return incompatible;
     }
 
-    /** A need is violated if its guard holds and one of its conditions does not. */
-    private static List<List<Condition>> violationsOfNeeds(Value value) {
-        List<List<Condition>> violations = new ArrayList<>();
+    /**
+     * Returns a conflict for each condition that a value needs: the guard of the need holds, and the condition does
+     * not.
+     */
+    private static List<Conflict> violationsOfNeeds(Value value) {
+        List<Conflict> violations = new ArrayList<>();
         for (Guarded<List<String>> need : value.needs()) {
             for (String needed : need.item()) {
                 List<Condition> violation = new ArrayList<>();
                 violation.add(Condition.parse(needed).negated());
                 need.guard().forEach(guard -> violation.add(Condition.parse(guard)));
-                violations.add(violation);
+                violations.add(new Conflict(violation));
             }
         }
         return violations;
     }
 
     /**
-     * The calls that the kernel must have for a value. A step for a halved state does not count, or a kernel without
-     * zswap could not have {@code place=swap}.
+     * Returns the calls that the kernel must support to build a value. Steps that apply only in a halved state are left
+     * out. Otherwise a kernel without zswap could not have {@code place=swap} at all.
      */
     private static List<Call> callsOf(Value value) {
         List<Call> calls = new ArrayList<>();
         for (Guarded<BuildStep> step : value.steps()) {
             boolean onlyIfHalved = step.guard().stream()
-                    .anyMatch(guard -> Condition.parse(guard).dimension() == HALF);
+                    .anyMatch(guard -> Condition.parse(guard).dimension() == HALF_DIMENSION);
             if (step.item().action() == BuildStep.Action.CALL && !onlyIfHalved) {
                 calls.add(step.item().move().call());
             }
@@ -95,11 +118,12 @@ public final class StartStates {
         return calls;
     }
 
-    private static boolean lacksACall(Capabilities kernel, Program program) {
+    private static boolean lacksAnyCall(Capabilities kernel, Program program) {
         return program.calls().stream().anyMatch(call -> kernel.lacks(program.setup(), call) != null);
     }
 
-    private static boolean runTogether(Capabilities kernel, Value value, Value other) {
+    /** Whether the executor and the kernel accept a setup and an mmap with the settings of both values. */
+    private static boolean settingsAreCompatible(Capabilities kernel, Value value, Value other) {
         if (value.settings().isEmpty() || other.settings().isEmpty()) {
             return true;
         }
@@ -119,7 +143,10 @@ public final class StartStates {
         return vary(state, state.values()) != null;
     }
 
-    /** A valid state with these values, whose other dimensions change only where they conflict. Null if none exists. */
+    /**
+     * Returns a valid state that has the {@code wanted} values. Its other dimensions are as in {@code state}, except
+     * where that would conflict. Returns null if no such state exists.
+     */
     public @Nullable StartState vary(StartState state, List<Value> wanted) {
         List<Value> values = new ArrayList<>(state.with(wanted).values());
         BitSet fixed = new BitSet();
@@ -127,7 +154,12 @@ public final class StartStates {
         return values.containsAll(wanted) && repair(values, fixed) ? new StartState(List.copyOf(values)) : null;
     }
 
-    /** Backtracks over the dimensions of one conflict at a time. If it fails, the arguments are as before. */
+    /**
+     * Changes {@code values} until no conflict applies, and returns whether that succeeded. It takes one conflict,
+     * tries each other value in each of its free dimensions, and recurses. If it fails, both arguments are as before.
+     *
+     * @param fixed the dimensions that must not change; the others are <em>free</em>
+     */
     private boolean repair(List<Value> values, BitSet fixed) {
         List<Integer> conflict = tightestConflict(values, fixed);
         if (conflict == null) {
@@ -148,33 +180,27 @@ public final class StartStates {
         return false;
     }
 
-    /** The free dimensions of the conflict that has the fewest; null if the state is valid. */
+    /**
+     * Finds the applying conflict with the fewest free dimensions, and returns those dimensions. Returns null if no
+     * conflict applies.
+     */
     private @Nullable List<Integer> tightestConflict(List<Value> values, BitSet fixed) {
         List<Integer> tightest = null;
         for (Value value : values) {
-            for (List<Condition> conflict : conflicts.get(value.id())) {
-                if (allHold(conflict, values)) {
-                    List<Integer> free = new ArrayList<>(List.of(value.dimension()));
-                    conflict.forEach(condition -> free.add(condition.dimension()));
-                    free.removeIf(fixed::get);
+            for (Conflict conflict : conflictsByValue.get(value.id())) {
+                if (conflict.appliesTo(values)) {
+                    List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimension()));
+                    conflict.conditions().forEach(condition -> freeDimensions.add(condition.dimension()));
+                    freeDimensions.removeIf(fixed::get);
                     // The later dimension gives way, so that a state keeps its backing and its folio if it can.
-                    free.sort(Comparator.reverseOrder());
-                    if (tightest == null || free.size() < tightest.size()) {
-                        tightest = free;
+                    freeDimensions.sort(Comparator.reverseOrder());
+                    if (tightest == null || freeDimensions.size() < tightest.size()) {
+                        tightest = freeDimensions;
                     }
                 }
             }
         }
         return tightest;
-    }
-
-    private static boolean allHold(List<Condition> conditions, List<Value> values) {
-        for (Condition condition : conditions) {
-            if (!condition.holdsIn(values)) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /**

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A state of a kernel, by how it is reached. It is written like {@code folio=pmd; fork; store mm=B head}. */
+/**
+ * A state of memory, described by how to reach it: a start state, and the moves made after it. It is written like
+ * {@code folio=pmd; fork; store mm=B head}.
+ */
 public record State(StartState start, List<Move> moves) {
     public State(StartState start) {
         this(start, List.of());

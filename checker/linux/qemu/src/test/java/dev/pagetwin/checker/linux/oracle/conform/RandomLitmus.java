@@ -156,7 +156,7 @@ record RandomLitmus(Call setup, Call mmap, int pages, List<Call> calls) {
 
     /** The calls, and then those that observe and read every page. */
     Program program() {
-        // A reclaim is defined only for as many pages as the test range has.
+        // The test range holds both places, and has at least the pages of a full reclaim. Pinned seeds depend on that.
         Call sized = setup.with(Arg.PAGES, Math.max(secondPlace(pages) + pages + 1, fullReclaimPages()));
         List<Call> madeCalls = new ArrayList<>(List.of(mmap.with(Arg.LEN, pages)));
         Memory memory = new Step(madeCalls.get(0)).predict(Memory.initial(sized));
