@@ -18,7 +18,7 @@ public enum CounterGroup {
     REVIEW,
     /** Jobs in which the executor had an error between programs, by its text. */
     EXECUTOR_ERROR,
-    /** Programs that those rules have judged, by the BBM level that their CPU reports. */
+    /** Programs that those rules have judged, by the break-before-make level that their CPU reports. */
     BBM_LEVEL,
     /** Checks of invariants, by the name of the invariant. */
     INVARIANT,
@@ -28,9 +28,9 @@ public enum CounterGroup {
     BROKEN_PROMISE,
     /** Events during leak checks, by their name in {@code /proc/vmstat}. */
     VMSTAT,
-    /** Calls of any program whose answer is not that of one system call, by the note that says so. */
+    /** Detours: calls whose result did not come from one plain system call, by the note that explains why. */
     DETOUR,
-    /** The same for only the calls that a litmus test has written, and its setup. */
+    /** The detours of a litmus test's own calls and of its setup, by the same note. */
     NOTED_ANSWER,
     /** Runs of a litmus test that have no outcome, by the reason. */
     NO_OUTCOME;

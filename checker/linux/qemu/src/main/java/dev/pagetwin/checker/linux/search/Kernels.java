@@ -7,9 +7,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel under test, and the one that it is compared with. Their images should keep VMs for the next user.
+ * The kernels of a search: the one under test, and the one that it is compared with. Each job takes VMs from the images
+ * and returns them, so the images should be pools that keep their VMs booted.
  *
  * @param features the features of the kernel under test
+ * @param base the kernel without the patch, or null
  */
 public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@Nullable Image base) {
     /** Whether there is a base to compare with. */
@@ -22,7 +24,7 @@ public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@N
         return !patch.changed().isEmpty();
     }
 
-    /** Whether the plugin reads the same parts of both kernels' state. */
+    /** Whether there is a base, and the QEMU plugin can read the same kernel structures in both kernels. */
     boolean readAlike() {
         Vm.Image unpatched = base;
         return unpatched != null

@@ -1,6 +1,10 @@
 package dev.pagetwin.checker.linux.search;
 
-/** What a transition was the first to do. The most valuable comes first. */
+/**
+ * What a transition was the first to do, with the most valuable first. It decides the rank of the transition in the
+ * {@link Corpus}. For <em>path</em> and <em>context</em>, see {@link Reach}. A <em>value</em> is one property of a
+ * start state.
+ */
 enum Novelty {
     /** A new path through the patch, a new difference from the base, or new code in a changed function. */
     NEW_PATH,

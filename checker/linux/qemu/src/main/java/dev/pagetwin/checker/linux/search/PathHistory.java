@@ -17,7 +17,7 @@ import java.util.Set;
  * and asks it what is new about a transition.
  */
 final class PathHistory {
-    /** The contexts and values that some transitions have had. See {@link Reach#context}. */
+    /** The contexts and the values of start states that a set of transitions has had. See {@link Reach#context}. */
     private static final class Seen {
         final Set<Integer> contexts = new HashSet<>();
         final Set<Dimension.Value> values = new HashSet<>();
@@ -27,6 +27,8 @@ final class PathHistory {
     private final Map<CallType, Seen> byCallType = new HashMap<>();
     private final Set<Call> arguments = new HashSet<>();
     private final Set<CallType> previousCalls = new HashSet<>();
+
+    /** The least {@link Transition#size} so far. */
     private int smallestSize = Integer.MAX_VALUE;
 
     /** Records a transition, and returns all that is new about it. */

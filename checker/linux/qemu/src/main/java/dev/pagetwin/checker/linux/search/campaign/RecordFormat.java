@@ -18,8 +18,8 @@ import java.nio.file.Path;
  */
 final class RecordFormat {
 
-    private static final String CONTENT = "\",\"content\":";
-    private static final String END = "}\n";
+    private static final String BEFORE_CONTENT = "\",\"content\":";
+    private static final String AFTER_CONTENT = "}\n";
 
     private final Gson gson;
 
@@ -43,7 +43,7 @@ final class RecordFormat {
         } catch (JsonParseException | NumberFormatException e) {
             throw otherFormat();
         }
-        // Gson ignores unknown and missing fields.
+        // Gson ignores unknown and missing fields. Encoding the value again shows whether there were any.
         if (value == null || !encode(value).equals(json)) {
             throw otherFormat();
         }
@@ -60,7 +60,7 @@ final class RecordFormat {
     }
 
     private static String wrap(String json) {
-        return "{\"checksum\":\"" + Digest.of(json) + CONTENT + json + END;
+        return "{\"checksum\":\"" + Digest.of(json) + BEFORE_CONTENT + json + AFTER_CONTENT;
     }
 
     /**
@@ -78,11 +78,11 @@ final class RecordFormat {
             throw new FormatException("it has more than " + limit + " bytes, so it is no checkpoint");
         }
         String text = new String(bytes, StandardCharsets.UTF_8);
-        int start = text.indexOf(CONTENT);
+        int start = text.indexOf(BEFORE_CONTENT);
         if (start < 0) {
             throw otherFormat();
         }
-        String json = text.endsWith(END) ? text.substring(start + CONTENT.length(), text.length() - END.length()) : "";
+        String json = text.endsWith(AFTER_CONTENT) ? text.substring(start + BEFORE_CONTENT.length(), text.length() - AFTER_CONTENT.length()) : "";
         if (!text.equals(wrap(json))) {
             throw new FormatException("the checkpoint is damaged: its checksum is wrong");
         }

@@ -24,8 +24,12 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Finds the settings of a {@code setup} that had no effect on one run. A test that misses what it is about still
- * passes.
+ * Warns about settings of a litmus test that had no effect, which are called <em>idle</em> here. For example, a test
+ * with {@code zswap=yes} in which zswap stores no page still passes, but has not tested what its author meant.
+ *
+ * <p>An instance examines one program. Some settings are judged by the program's calls alone. For the others, the
+ * program runs again, and the kernel's event counters are read after it. A setting is reported only if it was idle in
+ * every sampled run of a <em>family</em>: the cases of a test that differ only in what {@code any} has chosen.
  */
 public final class IdleSettings {
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
@@ -35,6 +39,8 @@ public final class IdleSettings {
 
     private final Program program;
     private final Call setup;
+
+    /** The idle settings found so far, each with the reason. */
     private final Map<Arg, String> reasons = new EnumMap<>(Arg.class);
 
     private IdleSettings(Program program) {
@@ -43,9 +49,9 @@ public final class IdleSettings {
     }
 
     /**
-     * A statement for each setting that had no effect on any outcome of some cases, whatever {@code any} chose.
-     * Runs are repeated, to read the kernel's counters after it.
+     * Returns one sentence for each idle setting of a test. It names the cases, unless it holds for all.
      *
+     * @param column the results of the test on the kernel that {@code runner} runs
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
@@ -57,11 +63,9 @@ public final class IdleSettings {
             Litmus.Case testCase = family.get(0);
             if (family.stream().allMatch(column::isComplete)) {
                 Set<Program> programs = new LinkedHashSet<>();
-                family.forEach(choice -> programs.addAll(samples(choice, column)));
-                inEachRun(programs, namesSwap, runner).forEach((setting, reason) -> {
-                    String value = setting.text(testCase.program().setup().get(setting));
-                    boolean isWritten = setting != Arg.SWAP || namesSwap;
-                    String statement = isWritten ? setting.text() + "=" + value + " had no effect: " + reason : reason;
+                family.forEach(choice -> programs.addAll(sampleRuns(choice, column)));
+                idleInEveryRun(programs, namesSwap, runner).forEach((setting, reason) -> {
+                    String statement = describe(setting, reason, testCase, namesSwap);
                     casesByStatement
                             .computeIfAbsent(statement, absent -> new ArrayList<>())
                             .add(testCase);
@@ -74,8 +78,18 @@ public final class IdleSettings {
         return statements;
     }
 
-    /** A run of each outcome, and the case in sequence: the first run of an outcome may be one that was cut short. */
-    private static Set<Program> samples(Litmus.Case testCase, Column column) {
+    /** Words the warning. A swap device that the test's author did not write is not named. */
+    private static String describe(Arg setting, String reason, Litmus.Case testCase, boolean namesSwap) {
+        String value = setting.text(testCase.program().setup().get(setting));
+        boolean isWritten = setting != Arg.SWAP || namesSwap;
+        return isWritten ? setting.text() + "=" + value + " had no effect: " + reason : reason;
+    }
+
+    /**
+     * Returns the programs to examine for a case: the first run of each outcome, and the case without races and
+     * injected failures, since those may have cut the other runs short.
+     */
+    private static Set<Program> sampleRuns(Litmus.Case testCase, Column column) {
         Set<Program> programs = new LinkedHashSet<>();
         column.runsOf(testCase).tallies().values().forEach(tally -> programs.add(tally.program()));
         if (!programs.isEmpty()) {
@@ -84,24 +98,30 @@ public final class IdleSettings {
         return programs;
     }
 
-    private static Map<Arg, String> inEachRun(Set<Program> programs, boolean namesSwap, Runner runner) {
-        Map<Arg, String> common = null;
+    /** Returns the settings that were idle in each of the programs, with the reasons from the first. */
+    private static Map<Arg, String> idleInEveryRun(Set<Program> programs, boolean namesSwap, Runner runner) {
+        Map<Arg, String> idleSoFar = null;
         for (Program program : programs) {
-            Map<Arg, String> idle = new IdleSettings(program).find(namesSwap, runner);
-            if (common == null) {
-                common = idle;
+            Map<Arg, String> idle = new IdleSettings(program).findIdleSettings(namesSwap, runner);
+            if (idleSoFar == null) {
+                idleSoFar = idle;
             }
-            common.keySet().retainAll(idle.keySet());
-            if (common.isEmpty()) {
+            idleSoFar.keySet().retainAll(idle.keySet());
+            if (idleSoFar.isEmpty()) {
                 break;
             }
         }
-        return common == null ? Map.of() : common;
+        return idleSoFar == null ? Map.of() : idleSoFar;
     }
 
-    private Map<Arg, String> find(boolean namesSwap, Runner runner) {
+    /**
+     * Returns the idle settings of this program, each with the reason.
+     *
+     * @param namesSwap whether the test names a swap device itself
+     */
+    private Map<Arg, String> findIdleSettings(boolean namesSwap, Runner runner) {
         checkCalls();
-        boolean meansToSwap = namesSwap || makes(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE);
+        boolean meansToSwap = namesSwap || (hasCallOf(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE));
         boolean needsCounters = meansToSwap || JUDGED_BY_COUNTERS.stream().anyMatch(setup::has);
 
         if (needsCounters && !runner.run(program).crashed()) {
@@ -111,23 +131,26 @@ public final class IdleSettings {
             }
             checkReclaim(events, meansToSwap);
             if (setup.has(Arg.ORDER)) {
-                checkFolios(events, Integer.numberOfTrailingZeros(runner.vm().pageSize() / Long.BYTES));
+                int ptesPerTable = runner.vm().pageSize() / Long.BYTES;
+                int pmdOrder = Integer.numberOfTrailingZeros(ptesPerTable);
+                checkFolios(events, pmdOrder);
             }
         }
         return reasons;
     }
 
+    /** Checks the settings that have an effect only with certain calls or other settings. */
     private void checkCalls() {
         for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
-            need(setting, () -> program.calls().stream().anyMatch(IdleSettings::usesFile), "no call uses the file");
+            requireEffect(setting, () -> program.calls().stream().anyMatch(IdleSettings::usesFile), "no call uses the file");
         }
         for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
-            need(setting, () -> makes(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
+            requireEffect(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
         }
-        need(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
-        need(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
-        need(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
-        need(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
+        requireEffect(Arg.CPUS, () -> program.uses(Arg.RACE) || program.uses(Arg.ACROSS), "no call has race=");
+        requireEffect(Arg.IO_ERRORS, () -> program.uses(Arg.FAIL_NTH), "no call has fail-nth=");
+        requireEffect(Arg.POOL, () -> setup.has(Arg.HUGETLB), "it needs hugetlb=");
+        requireEffect(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
     }
 
     static boolean usesFile(Call call) {
@@ -137,24 +160,25 @@ public final class IdleSettings {
         return call.type().takes(Arg.OFF) || call.type().text().startsWith("file.") || call.is(Arg.VIEW, "file");
     }
 
+    /** Checks the settings of swap and reclaim against the kernel's counters. */
     private void checkReclaim(EventCounts events, boolean meansToSwap) {
         BooleanSupplier swapped = () -> events.inVmstat("pswpout", "pswpin");
         if (meansToSwap && !swapped.getAsBoolean()) {
             reasons.put(Arg.SWAP, "the swap device saw no I/O" + whyNoIo(events));
         }
         boolean synchronous = setup.is(Arg.SWAP, "zram") || setup.is(Arg.SWAP, "brd") || setup.is(Arg.SWAP, "one-slot");
-        need(
+        requireEffect(
                 Arg.SLOW_IO,
-                () -> setup.has(Arg.FILE) || !synchronous && swapped.getAsBoolean(),
+                () -> setup.has(Arg.FILE) || (!synchronous && swapped.getAsBoolean()),
                 "no I/O was asynchronous");
-        need(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
-        need(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
-        need(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
-        need(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
+        requireEffect(Arg.IO_ERRORS, swapped, "the swap device saw no I/O");
+        requireEffect(Arg.ZSWAP, () -> events.inVmstat("zswpout"), "zswap stored no page");
+        requireEffect(Arg.LIMIT, events::reachedLimit, "the cgroup never reached it");
+        requireEffect(Arg.MGLRU, () -> events.inVmstat("pgscan_anon", "pgscan_file"), "reclaim scanned no LRU list");
         if (setup.is(Arg.READAHEAD, "cluster")) {
-            need(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
+            requireEffect(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
         } else {
-            need(Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
+            requireEffect(Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
         }
     }
 
@@ -165,37 +189,38 @@ public final class IdleSettings {
         return events.inVmstat("zswpout") ? ", since zswap kept the pages" : "";
     }
 
+    /** Checks that the kernel has allocated folios of the orders that the setup enables. */
     private void checkFolios(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
-        IntPredicate used = size -> size == pmdOrder
+        IntPredicate wasAllocated = size -> size == pmdOrder
                 ? events.inVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc")
                 : events.forOrder(size, "anon_fault_alloc", "shmem_alloc", "swpin");
         // Before Linux 6.11 the counters cannot tell.
         if (!events.counts(order, "shmem_alloc") && (order < pmdOrder || setup.has(Arg.SMALLER))) {
             return;
         }
-        if (order < pmdOrder && !setup.has(Arg.FILE) && makes(FILLING_THE_FILE)) {
-            need(
+        if (order < pmdOrder && !setup.has(Arg.FILE) && hasCallOf(FILLING_THE_FILE)) {
+            requireEffect(
                     Arg.ORDER,
                     () -> events.forOrder(order, "shmem_alloc"),
                     "the file got no such folio. Linux applies the size to a fault, and not to fallocate or file.write");
         }
-        need(
+        requireEffect(
                 Arg.ORDER,
-                () -> used.test(order)
-                        || setup.has(Arg.SMALLER) && IntStream.range(1, order).anyMatch(used),
+                () -> wasAllocated.test(order)
+                        || (setup.has(Arg.SMALLER) && IntStream.range(1, order).anyMatch(wasAllocated)),
                 "no anonymous or shmem folio had that order");
-        need(Arg.SMALLER, () -> IntStream.range(1, order).anyMatch(used), "no large folio had a smaller order");
+        requireEffect(Arg.SMALLER, () -> IntStream.range(1, order).anyMatch(wasAllocated), "no large folio had a smaller order");
     }
 
-    /** Notes the first reason why a setting that the setup has was idle. */
-    private void need(Arg setting, BooleanSupplier effect, String reason) {
+    /** Records a setting as idle if the setup has it and {@code effect} is false. Only the first reason is kept. */
+    private void requireEffect(Arg setting, BooleanSupplier effect, String reason) {
         if (setup.has(setting) && !effect.getAsBoolean()) {
             reasons.putIfAbsent(setting, reason);
         }
     }
 
-    private boolean makes(Set<CallType> types) {
+    private boolean hasCallOf(Set<CallType> types) {
         return program.calls().stream().anyMatch(call -> types.contains(call.type()));
     }
 }

@@ -16,7 +16,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The results of a litmus test's jobs on one kernel. */
+/**
+ * Collects the results of a litmus test on one kernel: the outcomes of each case, and the counters and coverage of all
+ * runs. {@link LitmusSource} fills it, and the report reads it through the {@link Sweep}.
+ */
 public final class LitmusResults {
     /** The runs of each case, keyed by {@link Litmus.Case#key}. */
     private final Map<Object, CaseRuns> cases = new HashMap<>();
@@ -47,7 +50,10 @@ public final class LitmusResults {
         }
     }
 
-    /** Adds runs that have one outcome. Returns whether they have passed, with a new outcome or in new code. */
+    /**
+     * Adds runs of a case that have the same outcome. Returns whether they have passed and also shown a new outcome or
+     * run new code.
+     */
     boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
         runs.code().addTo(ranByCalls);
         if (runs.count() == 0) {
@@ -93,13 +99,16 @@ public final class LitmusResults {
         return statistics.get(Counter.SCHEDULES) > 0 && statistics.get(Counter.OVERLAPPED) == 0;
     }
 
-    /** A note for each kind of answer that was not that of one system call. */
+    /**
+     * Returns a note for each kind of detour: a call of the test whose result did not come from one plain system call.
+     */
     public List<String> detours() {
         return List.copyOf(statistics.group(CounterGroup.NOTED_ANSWER).keySet());
     }
 
     /**
-     * Says which {@link #detours} only the base or only the patched kernel has, since their tables may look the same.
+     * Lists the {@link #detours} that only one of two kernels has, where this is the result of the unpatched one. The
+     * tables of outcomes do not show such a difference.
      */
     public List<String> detoursAsBaseOf(LitmusResults patched) {
         List<String> lines = new ArrayList<>();

@@ -25,8 +25,19 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The source of a litmus test's jobs. Single runs come first, so that a plain bug shows before any race is profiled.
- * Then come the jobs that count injections and find preemption points, and last the schedules.
+ * Plans the jobs of a litmus test, and adds their results to the {@link LitmusResults}. A <em>case</em> is the test
+ * with one choice of its parameters. A {@link Variant} is a case arranged for running, for example with a certain call
+ * of its race preempted.
+ *
+ * <p>There are three queues of jobs, in this order of priority:
+ *
+ * <ol>
+ *   <li><em>Single runs</em> of a variant, and leak checks. They come first, so that a simple bug shows early.
+ *   <li><em>Preparations.</em> For {@code fail-nth=*}, an {@link InjectionCount} finds how many failures can be
+ *       injected. For {@code delay=*}, a {@link Profiling} finds where the call can be preempted.
+ *   <li><em>Schedules</em>, which are runs of a race with one delay each. The {@link Sweep} chooses the delays once the
+ *       {@link #races} are profiled.
+ * </ol>
  */
 final class LitmusSource implements Source {
     private static final int SCHEDULES_PER_JOB = 100;
@@ -64,9 +75,9 @@ final class LitmusSource implements Source {
 
     /** Plans the single runs of a case, and the jobs that add its {@link #races}. */
     void addCase(Litmus.Case testCase) {
-        if (kernel.countsSlabs()
-                && testCase.facts().named().stream()
-                        .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS)) {
+        boolean countsInstructions = testCase.facts().named().stream()
+                .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS);
+        if (kernel.countsSlabs() && countsInstructions) {
             notes.add(
                     "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
         }
@@ -133,7 +144,7 @@ final class LitmusSource implements Source {
         if (job instanceof InjectionCount count) {
             learnInjections(testCase, count, result);
         } else if (job instanceof Profiling profiling) {
-            learnPoints(testCase, profiling.variant(), result);
+            learnPreemptionPoints(testCase, profiling.variant(), result);
         } else if (job instanceof Schedules runs) {
             learnOutcomes(testCase, runs, result);
         } else {
@@ -145,7 +156,7 @@ final class LitmusSource implements Source {
     /** Plans the case with each value of fail-nth, up to the first that injects nothing. */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         preparing = false;
-        // A journal reports each instruction only with the first job that ran it.
+        // This coverage must be kept, since a Journal reports each instruction only with the first job that ran it.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -159,7 +170,8 @@ final class LitmusSource implements Source {
         }
     }
 
-    private void learnPoints(Litmus.Case testCase, Variant variant, JobResult result) {
+    /** Adds a profiled race. If its call did not return, plans a single run instead. */
+    private void learnPreemptionPoints(Litmus.Case testCase, Variant variant, JobResult result) {
         preparing = false;
         if (result.points().isEmpty()) {
             addSingleRun(testCase, variant);
@@ -182,18 +194,19 @@ final class LitmusSource implements Source {
         }
     }
 
+    /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
     private void addProgram(Litmus.Case testCase, Program program) {
-        boolean swept = testCase.preempted() != Program.NO_CALL;
-        List<Variant> variants = swept ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
+        boolean sweepsDelay = testCase.preempted() != Program.NO_CALL;
+        List<Variant> variants = sweepsDelay ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
         boolean unchecked =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, unchecked);
-        if (program.uses(Arg.RACE) && (unchecked || swept)) {
-            // Only this run is judged in full, and compared with the base call by call.
+        if (program.uses(Arg.RACE) && (unchecked || sweepsDelay)) {
+            // The calls also run in sequence. Only that run is judged in full, and compared with the unpatched kernel.
             addSingleRun(testCase, Variant.withoutOutcome(program));
         }
         for (Variant variant : variants) {
-            if (swept) {
+            if (sweepsDelay) {
                 preparations.add(new CaseJob(testCase, new Profiling(variant)));
             } else {
                 addSingleRun(testCase, variant);
@@ -205,6 +218,7 @@ final class LitmusSource implements Source {
         singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of(), testCase.facts())));
     }
 
+    /** Adds notes on what is not judged or not shown in a program. */
     private void noteLimits(Program program, boolean unchecked) {
         if (unchecked) {
             String scope =
@@ -216,7 +230,10 @@ final class LitmusSource implements Source {
         }
     }
 
-    /** The race that starts at a call, with each of its calls preempted, on one CPU and on two. */
+    /**
+     * Returns the variants of the race that starts at index {@code first}: each of its calls is the preempted one in
+     * turn, on one CPU and on two.
+     */
     private List<Variant> variants(Program program, int first) {
         int racingCalls = program.calls().get(first).get(Arg.RACE);
         int minCpus = program.setup().get(Arg.CPUS);
@@ -228,10 +245,10 @@ final class LitmusSource implements Source {
         }
         List<Variant> variants = new ArrayList<>();
         for (int cpus = minCpus; cpus <= maxCpus; cpus++) {
-            for (int role = 0; role <= racingCalls; role++) {
-                Variant variant = RaceVariants.of(program, first, role, cpus, kernel);
+            for (int preemptedCall = 0; preemptedCall <= racingCalls; preemptedCall++) {
+                Variant variant = RaceVariants.of(program, first, preemptedCall, cpus, kernel);
                 if (variant == null) {
-                    String call = program.calls().get(first + role).type().text();
+                    String call = program.calls().get(first + preemptedCall).type().text();
                     notes.add("left out: preempting " + call + ", which the executor cannot do in this race");
                 } else {
                     variants.add(variant);

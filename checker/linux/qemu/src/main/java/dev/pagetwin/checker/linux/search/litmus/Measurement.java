@@ -21,8 +21,12 @@ import java.util.function.ToLongFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Takes the {@link CallMeasure}s of one run. To read counters takes time and drains the LRU batches, which would change
- * the later calls. Runs repeat exactly, so each reading gets a run of its own, which ends there.
+ * Measures what a call of a litmus test has cost or changed, such as its page faults or a vmstat counter; see
+ * {@link CallMeasure}. Calls are numbered from 1.
+ *
+ * <p>Some measures are in the trace of the run. The others need a reading before the call and one after it. A reading
+ * takes time and drains the LRU batches, which would change the later calls. Runs repeat exactly, so each reading gets
+ * a run of its own: the program up to that point, followed by an {@code observe} call.
  */
 final class Measurement {
     private final Worker worker;
@@ -40,15 +44,15 @@ final class Measurement {
     String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
-            case COPIES -> copies(call);
+            case COPIES -> countCopiedPages(call);
             case TLBI -> cost(call, Trace.Cost::invalidations);
             case LOCAL_TLBI -> cost(call, Trace.Cost::localInvalidations);
             case BROADCAST_TLBI -> cost(call, cost -> cost.invalidations() - cost.localInvalidations());
             case INSTRUCTIONS -> cost(call, Trace.Cost::instructions);
-            case VMSTAT -> change(call, "system", name);
-            case SMAPS -> change(call, "process", name);
+            case VMSTAT -> counterChange(call, "system", name);
+            case SMAPS -> counterChange(call, "process", name);
             case THP ->
-                change(call, "thp", new Sizes(worker.kernels().features().pageSize()).counter(name));
+                counterChange(call, "thp", new Sizes(worker.kernels().features().pageSize()).counter(name));
         };
     }
 
@@ -58,9 +62,10 @@ final class Measurement {
     }
 
     /**
-     * Counts the pages of the call's range that have got another frame. A page in swap has had none to compare with.
+     * Counts the pages of the call's range that had content, and have another page frame after it. The count is unknown
+     * if a page was in swap, since it had no frame to compare with.
      */
-    private String copies(int call) {
+    private String countCopiedPages(int call) {
         Call measured = program.calls().get(call - 1);
         Call observe = AddressSpace.on(Call.of(CallType.OBSERVE).with(Arg.VIEW, "each"), measured.range());
         List<ObservedPage> before = pagesAfter(call - 1, observe);
@@ -93,8 +98,9 @@ final class Measurement {
         return outcome.trace();
     }
 
-    private String change(int call, String view, String counter) {
-        Call observe = observer(call, view);
+    /** Returns by how much a call has changed a counter of an {@link Arg#VIEW}. */
+    private String counterChange(int call, String view, String counter) {
+        Call observe = findObserveCall(call, view);
         if (observe == null) {
             return Answer.UNKNOWN;
         }
@@ -104,7 +110,7 @@ final class Measurement {
     }
 
     /** A call that reads a view: in the measured process or, if that exits, in another. Null if none is left. */
-    private @Nullable Call observer(int call, String view) {
+    private @Nullable Call findObserveCall(int call, String view) {
         int caller = program.calls().get(call - 1).mm();
         for (int i = 0; i < Memory.PROCESSES; i++) {
             Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);

@@ -25,47 +25,60 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Reads the facts of an {@code observe} that procfs does not show: those of a frame that the page does not map, and
- * those of its swap slot. Runs repeat exactly, so each reading gets a run of its own. Only a test that names such a
- * fact pays for it.
+ * Finds out facts about pages that an {@code observe} call of a litmus test cannot read from procfs. A <em>fact</em> is
+ * a name with a value, such as a page flag. There are two kinds:
+ *
+ * <ul>
+ *   <li>The flags of a page frame that is in the page cache or the swap cache, but is not mapped. See
+ *       {@link #readFrames}.
+ *   <li>The count and the saved tags of a swap slot, which the QEMU plugin reads from the kernel's memory. See
+ *       {@link #readSlots(List)}.
+ * </ul>
+ *
+ * <p>Runs repeat exactly. So the program runs again up to the {@code observe} call, followed by other calls, the
+ * <em>probes</em>. Each probing run checks that it finds the pages as the test's own run did. These runs are made only
+ * for facts that the test names.
  */
 final class PageProbes {
 
     /** The pages that one run probes, with at most two calls each. */
     private static final int PAGES_PER_RUN = 512;
 
-    /** The plugin reads nothing while a thread such as kswapd can run. */
+    /** A sleep that lets kernel threads such as kswapd finish. The plugin reads nothing while one of them can run. */
     private static final Call AWAIT_DAEMONS = Call.parse("sleep wait=200000");
 
     private final Worker worker;
     private final Program program;
     private final int savedAfter;
-    private final int number;
+    private final int observeNumber;
     private final Map<ObservedPage, Map<String, String>> facts = new IdentityHashMap<>();
 
     /**
+     * Prepares to probe the pages of one {@code observe} call.
+     *
      * @param savedAfter how many calls the run had made at the snapshot that it started from, or 0
-     * @param number the call whose pages are read, counted from 1
+     * @param observeNumber the number of that call, counted from 1
      */
-    PageProbes(Worker worker, Program program, int savedAfter, int number) {
+    PageProbes(Worker worker, Program program, int savedAfter, int observeNumber) {
         this.worker = worker;
         this.program = program;
         this.savedAfter = savedAfter;
-        this.number = number;
+        this.observeNumber = observeNumber;
     }
 
     /**
      * The facts of each page that the call has observed in a trace. Those that are {@code named} are read if possible.
      */
     List<Map<String, String>> read(Trace trace, Set<String> named) {
-        List<ObservedPage> pages = ObservedPage.of(program, trace, number);
+        List<ObservedPage> pages = ObservedPage.of(program, trace, observeNumber);
         boolean namesSlot = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
-        for (int first = 0; first < pages.size(); first += PAGES_PER_RUN) {
-            List<ObservedPage> batch = pages.subList(first, Math.min(pages.size(), first + PAGES_PER_RUN));
-            readFrames(batch.stream()
+        for (int firstIndex = 0; firstIndex < pages.size(); firstIndex += PAGES_PER_RUN) {
+            List<ObservedPage> batch = pages.subList(firstIndex, Math.min(pages.size(), firstIndex + PAGES_PER_RUN));
+            List<ObservedPage> needingFrame = batch.stream()
                     .filter(ObservedPage::mayHaveUnmappedFrame)
-                    .filter(page -> lacksAny(page, named) || namesSlot && page.mayBeOnlyInFile())
-                    .toList());
+                    .filter(page -> lacksAny(page, named) || (namesSlot && page.mayBeOnlyInFile()))
+                    .toList();
+            readFrames(needingFrame);
             if (namesSlot) {
                 readSlots(batch);
             }
@@ -83,8 +96,8 @@ final class PageProbes {
     }
 
     /**
-     * One run loads from each page, which maps its frame. A second run reads the flags that the frame has without the
-     * load.
+     * Reads the flags of unmapped page frames, in two runs. The first loads from each page, which maps its frame and so
+     * reveals the PFN. The second does not load, and reads the flags of that PFN.
      */
     private void readFrames(List<ObservedPage> pages) {
         // The flags of a hugetlb page do not tell whether it is in the file or in the pool.
@@ -102,12 +115,19 @@ final class PageProbes {
         }
         List<ObservedPage> frames = pagesOf(run(runner, lookups));
         for (int i = 0; i < frames.size(); i++) {
-            if (loaded.get(i).state().has("present") && repeats(pages.get(i), frames.get(i))) {
+            if (loaded.get(i).state().has("present") && isSameAgain(pages.get(i), frames.get(i))) {
                 addFrame(pages.get(i), loaded.get(i), frames.get(i));
             }
         }
     }
 
+    /**
+     * Records the facts of a page's frame, or that it had none.
+     *
+     * @param page the page as the test's own run observed it
+     * @param loaded the page after a load has mapped it
+     * @param frame the frame that the load mapped, as it is without the load
+     */
     private void addFrame(ObservedPage page, ObservedPage loaded, ObservedPage frame) {
         if (wasCached(page, loaded.state(), frame.state())) {
             factsOf(page).putAll(frame.frameFacts(/* hasFrame= */ true));
@@ -127,6 +147,10 @@ final class PageProbes {
         return loaded.has("file") && (filledOrUnderRead || preallocated);
     }
 
+    /**
+     * Sets the facts about swap slots. A page that cannot have a slot gets "no" and 0. For a page with a slot the
+     * plugin is asked, if it can read this kernel's slots. Other pages stay unknown.
+     */
     private void readSlots(List<ObservedPage> pages) {
         List<ObservedPage> withSlot = new ArrayList<>();
         for (ObservedPage page : pages) {
@@ -142,13 +166,13 @@ final class PageProbes {
         if (withSlot.isEmpty() || program.setup().has(Arg.CPUS)) {
             return;
         }
-        Runner plain = worker.tested().runner();
-        Vm.Image image = plain.image().readingState(() -> stockLayout(plain));
+        Runner usualRunner = worker.tested().runner();
+        Vm.Image image = usualRunner.image().readingState(() -> stockLayout(usualRunner));
         if (!image.reads(Layout.Part.SWAP_SLOTS)) {
             return;
         }
-        if (image == plain.image()) {
-            readSlots(withSlot, plain);
+        if (image == usualRunner.image()) {
+            readSlots(withSlot, usualRunner);
         } else {
             try (Runner reading = new Runner(image)) {
                 readSlots(withSlot, reading);
@@ -156,25 +180,29 @@ final class PageProbes {
         }
     }
 
+    /**
+     * Observes each page again on a VM whose plugin reads the swap slots. If the plugin has read nothing, the run is
+     * repeated with a sleep first.
+     */
     private void readSlots(List<ObservedPage> pages, Runner runner) {
         List<Call> probes =
                 new ArrayList<>(pages.stream().map(PageProbes::observe).toList());
         Outcome outcome = run(runner, probes);
-        int first = number;
-        if (!outcome.trace().states().containsKey(first)) {
+        int firstIndex = observeNumber;
+        if (!outcome.trace().states().containsKey(firstIndex)) {
             probes.add(0, AWAIT_DAEMONS.with(Arg.MM, pages.get(0).state().mm()));
             outcome = run(runner, probes);
-            first++;
+            firstIndex++;
         }
-        List<ObservedPage> again = pagesOf(outcome);
-        for (int i = 0; i < again.size(); i++) {
-            ObservedPage page = again.get(i);
-            GuestState state = outcome.trace().states().get(first + i);
+        List<ObservedPage> reobserved = pagesOf(outcome);
+        for (int i = 0; i < reobserved.size(); i++) {
+            ObservedPage page = reobserved.get(i);
+            GuestState state = outcome.trace().states().get(firstIndex + i);
             AbstractPage found = state == null
                     ? null
                     : GuestPages.find(
                             state, page.state(), page.descriptor(), runner.vm().pageSize());
-            if (found != null && repeats(pages.get(i), page)) {
+            if (found != null && isSameAgain(pages.get(i), page)) {
                 Map<String, String> pageFacts = factsOf(pages.get(i));
                 pageFacts.put(Answer.SWAP_COUNT, Integer.toString(found.swapCount()));
                 if (runner.image().reads(Layout.Part.SAVED_TAGS)) {
@@ -184,7 +212,10 @@ final class PageProbes {
         }
     }
 
-    /** Shmem keeps its swap entries in the page cache, where the plugin does not look. */
+    /**
+     * Whether a page may be a swapped-out page of shmem. Its swap entry is then in the page cache, where the plugin
+     * does not look.
+     */
     private boolean mayBeSwappedShmem(ObservedPage page) {
         boolean fileIsShmem = !program.setup().has(Arg.FILE) && !program.setup().has(Arg.HUGETLB);
         boolean inPageCache =
@@ -193,17 +224,18 @@ final class PageProbes {
     }
 
     /**
-     * Apart from a limit and hibernation, each call that reclaims is one that the process cannot see, and must follow a
-     * call that uses the file.
+     * Whether the file's pages may have been reclaimed before the observation. That takes a memory limit, a larger
+     * guest as for hibernation, or a call like reclaim, which the process cannot see, after the first use of the file.
      */
     private boolean mayHaveReclaimedFile() {
         return program.uses(Arg.LIMIT)
                 || program.uses(Arg.RAM)
-                || program.first(number).calls().stream()
+                || program.first(observeNumber).calls().stream()
                         .dropWhile(call -> !IdleSettings.usesFile(call))
                         .anyMatch(call -> call.type().invisible() && call.type() != CallType.OBSERVE);
     }
 
+    /** Returns the layout of the kernel's structures that the plugin needs, or none if it cannot be found. */
     private static Layout stockLayout(Runner runner) {
         try {
             return runner.image().remembered(Layout.class, () -> StockLayout.read(runner));
@@ -217,18 +249,19 @@ final class PageProbes {
     }
 
     /** Whether a further run has found a page as the test's own run did. */
-    private static boolean repeats(ObservedPage page, ObservedPage again) {
-        return page.state().pagemap() == again.state().pagemap()
-                && page.state().resident() == again.state().resident();
+    private static boolean isSameAgain(ObservedPage page, ObservedPage reobserved) {
+        return page.state().pagemap() == reobserved.state().pagemap()
+                && page.state().resident() == reobserved.state().resident();
     }
 
     /** Repeats the run, with probes in place of the call. They are not the user's calls, so only a crash counts. */
     private Outcome run(Runner runner, List<Call> probes) {
-        Program probing = program.first(number - 1).then(probes);
-        // With the same delay, a race can end differently in a run that starts from a snapshot.
-        if (savedAfter == 0
-                || number <= savedAfter
-                || !runner.pauseAfter(null, program.first(savedAfter)).paused()) {
+        Program probing = program.first(observeNumber - 1).then(probes);
+        // This run starts as the test's own did, since a snapshot can change how a race ends.
+        boolean startedFromSnapshot = savedAfter != 0 && observeNumber > savedAfter;
+        boolean isAtSnapshot = startedFromSnapshot
+                && runner.pauseAfter(null, program.first(savedAfter)).paused();
+        if (!isAtSnapshot) {
             runner.reset(program.setup());
         }
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
@@ -241,7 +274,7 @@ final class PageProbes {
     /** The pages that the probes of a run have observed. The last ones are missing if the run has ended early. */
     private List<ObservedPage> pagesOf(Outcome run) {
         List<ObservedPage> pages = new ArrayList<>();
-        for (int probe = number; probe <= run.program().calls().size(); probe++) {
+        for (int probe = observeNumber; probe <= run.program().calls().size(); probe++) {
             pages.addAll(ObservedPage.of(run.program(), run.trace(), probe));
         }
         return pages;

@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Puts each call of a race in the place of the preempted one. */
+/**
+ * Rearranges a race of a litmus test so that another of its calls is the preempted one. Take a race in which the second
+ * thread's calls B and C preempt A. Role 0 is that race. In role 1, A preempts B, and C follows. In role 2, B runs
+ * first, and then A preempts C. Each variant also drains the LRU batches before the race.
+ */
 final class RaceVariants {
     private RaceVariants() {}
 
@@ -26,7 +30,7 @@ final class RaceVariants {
     static @Nullable Variant of(Program written, int first, int role, int cpus, Capabilities kernel) {
         List<Call> calls = new ArrayList<>(written.calls());
         // For each of those calls, its index in the file.
-        List<Integer> order =
+        List<Integer> writtenIndexes =
                 new ArrayList<>(IntStream.range(0, calls.size()).boxed().toList());
         if (role > 0) {
             Call preempting = calls.remove(first).with(Arg.RACE, 0).with(Arg.DELAY, 0);
@@ -35,15 +39,15 @@ final class RaceVariants {
                     victim,
                     calls.get(victim).with(Arg.RACE, 1).with(Arg.RESUME, 0).with(Arg.RESUME_FLUSH, 0));
             calls.add(victim + 1, preempting);
-            order.add(first + role, order.remove(first));
+            writtenIndexes.add(first + role, writtenIndexes.remove(first));
         }
         calls.add(first, drain(written, calls.get(first).mm(), kernel));
-        order.add(first, Program.NO_CALL);
-        int added = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
+        writtenIndexes.add(first, Program.NO_CALL);
+        int addedCalls = written.uses(Arg.RACE) ? Race.FIRST_RACE.size() : 0;
         Program program = Variant.runnable(
-                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, added)).then(calls));
+                new Program(written.setup().with(Arg.CPUS, cpus), Race.FIRST_RACE.subList(0, addedCalls)).then(calls));
         List<Integer> numbers = IntStream.range(0, written.calls().size())
-                .mapToObj(i -> added + order.indexOf(i) + 1)
+                .mapToObj(i -> addedCalls + writtenIndexes.indexOf(i) + 1)
                 .toList();
         return program == null ? null : new Variant(program, numbers, numbers.get(first + role) - 1);
     }
@@ -55,8 +59,8 @@ final class RaceVariants {
     private static Call drain(Program program, int mm, Capabilities kernel) {
         int last = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);
-        boolean hole = !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
-        if (hole && kernel.lacks(program.setup(), migrate) == null) {
+        boolean lastPageIsUnused = !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
+        if (lastPageIsUnused && kernel.lacks(program.setup(), migrate) == null) {
             return migrate.with(Arg.MM, mm);
         }
         return Call.of(CallType.OBSERVE).with(Arg.VIEW, "system").with(Arg.MM, mm);

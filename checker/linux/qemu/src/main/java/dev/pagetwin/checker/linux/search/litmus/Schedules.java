@@ -24,7 +24,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The job that runs a variant with each of some delays, or once as it is if there are none. */
+/**
+ * The job that runs one variant of a litmus case, and records the outcome of each run. With {@code delays}, it runs the
+ * race once for each delay, from a snapshot taken before the race. Without, it runs the program once as it is.
+ *
+ * @param facts the facts that the test names, of which an outcome consists
+ */
 record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
     /** A bug fails many neighbouring schedules, so a job ends after this many failures. */
     private static final int MAX_FAILURES = 3;
@@ -38,15 +43,15 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         for (int i = 0; i < programs.size() && !worker.requested(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
             worker.report(List.of(), outcome, null);
-            count(worker, outcome.trace());
-            Program answering = programs.get(i);
-            if (outcome.failure() == null && outcome.abandoned() == null && settles(answering)) {
-                answering = new Program(answering.setup().with(Arg.SETTLED, true), answering.calls());
-                outcome = worker.runWhole(answering);
+            countRun(worker, outcome.trace());
+            Program answeringProgram = programs.get(i);
+            if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(answeringProgram)) {
+                answeringProgram = new Program(answeringProgram.setup().with(Arg.SETTLED, true), answeringProgram.calls());
+                outcome = worker.runWhole(answeringProgram);
                 worker.report(List.of(), outcome, null);
             }
-            addAnswer(worker, answering, outcome, executed);
-            noteDetours(worker, answering, outcome.trace());
+            addAnswer(worker, answeringProgram, outcome, executed);
+            noteDetours(worker, answeringProgram, outcome.trace());
             // Each stall costs seconds, and the user hears of none until the job ends.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
@@ -57,11 +62,11 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
     }
 
     /**
-     * Whether the outcome comes from a second, {@link Arg#SETTLED} run. The first has pending I/O and LRU batches, as a
-     * bug may need them. Races and slow I/O ask about timing, so they have only the first. What a test shows or
-     * measures must not decide this.
+     * Whether the outcome must come from a second run, with {@link Arg#SETTLED}, which leaves no I/O or LRU batch
+     * pending after a call. The first run keeps those, since a bug may need them. Tests with a race, a kill or slow I/O
+     * are about timing, so they have only the first run. The decision must not depend on what a test shows or measures.
      */
-    private boolean settles(Program program) {
+    private boolean needsSettledRun(Program program) {
         return variant.hasOutcome()
                 && Stream.of(Arg.RACE, Arg.KILL, Arg.SLOW_IO, Arg.SETTLED).noneMatch(program::uses);
     }
@@ -93,19 +98,22 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
         Measurement measurement = new Measurement(worker, program, trace);
         Answer answer = facts.outcomeOf(
-                KernelAnswer.of(program, trace, variant.numbers(), number -> pages(worker, program, trace, number)),
+                KernelAnswer.of(program, trace, variant.numbers(), number -> factsOfPages(worker, program, trace, number)),
                 (measure, fact) -> measurement.value(
                         measure, fact.name(), variant.numbers().get(fact.call())));
         boolean reachedNewCode = trace.addCoverageTo(executed);
-        int earlier = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
-        if (reachedNewCode || earlier < 0) {
+        int sameAnswerIndex = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
+        if (reachedNewCode || sameAnswerIndex < 0) {
             answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));
         } else {
-            answers.set(earlier, answers.get(earlier).plus(1));
+            answers.set(sameAnswerIndex, answers.get(sameAnswerIndex).plus(1));
         }
     }
 
-    /** Notes the detours of the setup and of the test's own calls. */
+    /**
+     * Counts the detours of the setup and of the test's own calls: results that did not come from one plain system
+     * call.
+     */
     private void noteDetours(Worker worker, Program program, Trace trace) {
         noteDetours(worker, program.setup(), trace.completion(0));
         for (int number : variant.numbers()) {
@@ -120,7 +128,8 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
     }
 
-    private List<Map<String, String>> pages(Worker worker, Program program, Trace trace, int number) {
+    /** Returns the facts of each page that the call with this number has observed. */
+    private List<Map<String, String>> factsOfPages(Worker worker, Program program, Trace trace, int number) {
         Set<String> named = facts.named().stream()
                 .filter(fact -> variant.numbers().get(fact.call()) == number)
                 .map(Fact::name)
@@ -129,11 +138,12 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         return new PageProbes(worker, program, savedAfter, number).read(trace, named);
     }
 
+    /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */
     private Code codeOfCalls(Trace trace) {
         return trace.code(variant.preempted() + 1, variant.program().calls().size());
     }
 
-    private void count(Worker worker, Trace trace) {
+    private void countRun(Worker worker, Trace trace) {
         worker.count(Counter.LITMUS_RUNS, 1);
         for (int number : variant.numbers()) {
             Trace.Completion completion = trace.completion(number);
@@ -141,6 +151,7 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 worker.count(Counter.INJECTED, 1);
             }
             boolean races = variant.program().calls().get(number - 1).has(Arg.RACE);
+            // In a sweep, only the race whose delay varies counts as a schedule.
             if (races && (delays.isEmpty() || number == variant.preempted() + 1)) {
                 countSchedule(worker, completion, trace.completion(number + 1));
             }

@@ -33,12 +33,27 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A litmus test on one kernel. The {@link Scheduler} runs its jobs, so its outcomes do not depend on the
- * {@link Engine}.
+ * Runs a litmus test on one kernel, and holds its results, which are one {@link Column} of the report's table.
+ *
+ * <p>A race with {@code delay=*} is <em>swept</em>: it runs many times, and is preempted at another instruction each
+ * time. One such run is a <em>schedule</em>. {@link #run} has three phases:
+ *
+ * <ol>
+ *   <li>Run the cases without such a race, and profile the races.
+ *   <li>Run each race with its <em>likely</em> delays, which hit accesses to shared kernel memory and unlocks.
+ *   <li>Run each race with the other delays, or with a sample of them.
+ * </ol>
+ *
+ * <p>To compare two kernels, {@link #lookFor} searches for the outcomes that only the other has shown, and
+ * {@link #confirmAgainst} finds the differences that are only noise. The {@link Scheduler} runs all jobs, so the
+ * outcomes do not depend on the {@link Engine}.
  */
 public final class Sweep implements Column {
-    /** How many instructions around another kernel's schedule the outcome of that schedule is looked for. */
-    private static final int NEAR = 300;
+    /**
+     * {@link #lookFor} tries the delays within this many instructions of the one at which the other kernel had an
+     * outcome.
+     */
+    private static final int SEARCH_RADIUS = 300;
 
     /** Watches a sweep. The sweep ends when {@link #requested} returns true. */
     public interface Listener extends Stop, Progress {
@@ -81,6 +96,9 @@ public final class Sweep implements Column {
         }
     }
 
+    /** Captures the major and minor version of a kernel release, such as 6.12 of 6.12.5-arm64. */
+    private static final String MAJOR_AND_MINOR = "^(\\d+\\.\\d+).*";
+
     private final Runner runner;
     private final String release;
     private final Engine engine;
@@ -92,7 +110,7 @@ public final class Sweep implements Column {
     private List<Litmus.Case> cases = List.of();
 
     /** How far the delays of the races were swept, for the report. */
-    private String swept = "no sweep finished";
+    private String sweptExtent = "no sweep finished";
 
     /** How many likely delays the budget has left out. */
     private long delaysLeftOut;
@@ -100,7 +118,7 @@ public final class Sweep implements Column {
     /** {@code runner} has the engine's kernel, and is used to confirm differences. */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
-        this.release = kernel.release().replaceFirst("^(\\d+\\.\\d+).*", "$1");
+        this.release = kernel.release().replaceFirst(MAJOR_AND_MINOR, "$1");
         this.engine = engine;
         this.listener = listener;
         this.progress = new RunProgress(results, listener);
@@ -108,17 +126,19 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Runs cases. Races are preempted at shared accesses first, and then at other instructions. Unless
-     * {@code exhaustive}, the former have a budget and the latter are sampled.
+     * Runs the cases.
      *
+     * @param exhaustive whether to try every delay. Otherwise the likely delays have a budget, and the others are
+     *     sampled
      * @throws GuestException if QEMU fails
      */
     public void run(List<Litmus.Case> testCases, boolean exhaustive) {
         cases = testCases;
         cases.forEach(source::addCase);
-        if (cases.stream()
+        boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(
-                        testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL)) {
+                        testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL);
+        if (eachCaseRunsOnce) {
             progress.planned = cases.size();
         }
         runJobs();
@@ -131,12 +151,12 @@ public final class Sweep implements Column {
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {
-            swept = describeLikelyDelays();
+            sweptExtent = describeLikelyDelays();
         }
 
         source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
         if (runJobs()) {
-            swept = describeAllDelays(exhaustive);
+            sweptExtent = describeAllDelays(exhaustive);
         }
     }
 
@@ -150,7 +170,10 @@ public final class Sweep implements Column {
         return !listener.requested();
     }
 
-    /** Ctrl-C in a terminal kills QEMU too. The outcomes so far must still reach the report. */
+    /**
+     * Runs some work, and ignores a failure of QEMU after an interrupt. Ctrl-C in a terminal kills QEMU too, and the
+     * outcomes so far must still reach the report.
+     */
     private void untilInterrupted(Runnable work) {
         try {
             work.run();
@@ -205,8 +228,8 @@ public final class Sweep implements Column {
     }
 
     private void sweepAround(SweptRace race, int delay) {
-        int first = Math.max(0, delay - NEAR);
-        int end = Math.min(Arg.DELAY.max(), delay + NEAR);
+        int first = Math.max(0, delay - SEARCH_RADIUS);
+        int end = Math.min(Arg.DELAY.max(), delay + SEARCH_RADIUS);
         progress.planned += end - first;
         source.addSchedules(race, IntStream.range(first, end));
         runJobs();
@@ -296,7 +319,7 @@ public final class Sweep implements Column {
                     statistics.get(Counter.OVERLAPPED)));
         }
         if (!source.races().isEmpty()) {
-            lines.add(swept);
+            lines.add(sweptExtent);
         } else if (results.neverOverlapped()) {
             lines.add("to make them overlap, put delay=* next to race=");
         }

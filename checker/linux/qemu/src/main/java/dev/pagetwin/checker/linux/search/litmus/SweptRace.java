@@ -6,16 +6,20 @@ import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import java.util.stream.IntStream;
 
-/** A variant of a case with {@code delay=*}, and the moments at which its call can be preempted. */
+/**
+ * One race of a litmus test with {@code delay=*}, and the delays with which the {@link Sweep} runs it. The
+ * <em>likely</em> delays preempt the call at an access to shared kernel memory or at an unlock. The <em>other</em>
+ * delays preempt it at the remaining instructions.
+ */
 record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points) {
-    /** How many further instructions are tried by default, if all shared accesses are known. */
-    private static final int SAMPLE = 25;
+    /** How many of the other delays are tried by default, if all shared accesses are known. */
+    private static final int SAMPLE_IF_ACCESSES_KNOWN = 25;
 
     /** How many are tried if some accesses are not known. */
-    private static final int BLIND_SAMPLE = 500;
+    private static final int SAMPLE_IF_ACCESSES_UNKNOWN = 500;
 
-    /** The steps that the likely delays may cost by default. A reclaim has far more of them than anyone waits for. */
-    private static final int BUDGET = 20_000;
+    /** The steps that the likely delays may cost by default. Trying all those of a reclaim would take far too long. */
+    private static final int BUDGET_STEPS = 20_000;
 
     /** The delays that hit shared accesses and unlocks. Unless {@code exhaustive}, those that fit in the budget. */
     IntStream likelyDelays(boolean exhaustive) {
@@ -25,10 +29,13 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
         return IntStream.range(0, count).map(i -> delays[(int) (i * (delays.length - 1L) / Math.max(1, count - 1))]);
     }
 
-    /** The length of a call includes its sleep, which costs nothing. So even the longest call gets some runs. */
+    /**
+     * Returns how many runs fit into the budget. There is a minimum, since a call may seem long only because it sleeps,
+     * which costs nothing.
+     */
     private int affordableRuns() {
         int stepsPerRun = 1 + points.end() / SearchBudget.STEP_INSTRUCTIONS;
-        return Math.max(BLIND_SAMPLE, BUDGET / stepsPerRun);
+        return Math.max(SAMPLE_IF_ACCESSES_UNKNOWN, BUDGET_STEPS / stepsPerRun);
     }
 
     /** The other delays if {@code exhaustive}, and else a sample of them. */
@@ -41,6 +48,6 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
     }
 
     private int sampleSize() {
-        return points.complete() ? SAMPLE : BLIND_SAMPLE;
+        return points.complete() ? SAMPLE_IF_ACCESSES_KNOWN : SAMPLE_IF_ACCESSES_UNKNOWN;
     }
 }

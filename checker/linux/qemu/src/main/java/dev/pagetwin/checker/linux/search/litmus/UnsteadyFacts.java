@@ -23,8 +23,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
- * Finds the facts of a case that change with its start time or its page frames. A difference in only those is
- * {@link Noise}.
+ * Decides whether the different outcomes of a litmus case on two kernels are only {@link Noise}. The case is repeated
+ * on each kernel with {@link Disturbance}s, which change its start time or its page frames. A fact that varies among
+ * the runs on one kernel is <em>unsteady</em>. If the two kernels agree in all other facts, the difference is noise.
  */
 final class UnsteadyFacts {
     /** A kernel, and the outcomes that the case has had on it here. */
@@ -76,6 +77,7 @@ final class UnsteadyFacts {
         }
     }
 
+    /** Returns the distinct outcomes without their unsteady facts, each as a map from a fact to its values. */
     private Set<Map<Fact, List<String>>> steadyParts(List<Answer> outcomes) {
         Set<Map<Fact, List<String>>> parts = new HashSet<>();
         for (Answer outcome : outcomes) {

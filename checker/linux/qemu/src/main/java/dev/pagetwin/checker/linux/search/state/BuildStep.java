@@ -3,8 +3,10 @@ package dev.pagetwin.checker.linux.search.state;
 import java.util.Locale;
 
 /**
- * One of the {@code steps} of a value in {@code dimensions.txt}.
+ * One step in building a start state, such as a call or an eviction. Each value in {@code dimensions.txt} lists its
+ * steps after the keyword {@code steps}. A <em>halved</em> state gives one of its values to only half of the pages.
  *
+ * @param scope which pages the step acts on
  * @param move the call of an {@link Action#CALL}; otherwise {@link Move#IDLE}
  */
 public record BuildStep(Scope scope, Action action, Move move) {

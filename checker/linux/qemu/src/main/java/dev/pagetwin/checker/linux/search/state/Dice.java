@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.NonNull;
 
-/** Random choices that are a function of a seed. */
+/** The random generator of a search. Its choices depend only on its seed, so a search can be repeated. */
 public final class Dice {
     private final SplittableRandom random;
 
@@ -23,6 +23,7 @@ public final class Dice {
         return below(n) == 0;
     }
 
+    /** Draws one of the values. A value that is listed twice is twice as likely. */
     public int of(int... values) {
         return values[below(values.length)];
     }
@@ -55,6 +56,7 @@ public final class Dice {
         return copy;
     }
 
+    /** Draws a seed for another generator. */
     public long seed() {
         return random.nextLong();
     }

@@ -5,7 +5,16 @@ import dev.pagetwin.checker.linux.search.state.Dimension.Value;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads {@code dimensions.txt}, whose head describes the format. */
+/**
+ * Parses {@code dimensions.txt}, whose header describes the format. The indentation says what a line is:
+ *
+ * <ul>
+ *   <li>none: a dimension, such as {@code folio page};
+ *   <li>two spaces: a value of the last dimension, with its settings and its meaning, such as
+ *       {@code mthp order=2: a large folio of four pages};
+ *   <li>four spaces: a keyword and items of the last value, such as {@code needs alignment=aligned}.
+ * </ul>
+ */
 final class DimensionParser {
     private static final String VALUE_INDENT = "  ";
     private static final String ITEM_INDENT = "    ";
@@ -57,6 +66,9 @@ final class DimensionParser {
         dimensions.get(dimension).values().add(value);
     }
 
+    /**
+     * Parses a keyword and its items, which are separated by semicolons. An item may begin with a guard in brackets.
+     */
     private void addItems(String line) {
         String[] keywordAndItems = line.split(" ", 2);
         for (String item : keywordAndItems[1].split("; ")) {

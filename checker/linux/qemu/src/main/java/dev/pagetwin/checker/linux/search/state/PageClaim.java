@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * An expected property of one page of a start state: a word after {@code shows} in {@code dimensions.txt}.
+ * What the kernel should report about one page once a start state is built, such as that it is a THP. It shows that the
+ * state is really the intended one. Each claim is a word after {@code shows} in {@code dimensions.txt}.
  *
  * @param property see {@link PageState#has}
  * @param expected whether the page should have the property

@@ -7,9 +7,12 @@ import dev.pagetwin.checker.linux.search.Visit.Plan;
 import java.util.List;
 import java.util.Map;
 
-/** Repeats each transition of the corpus on both kernels, and compares all that a process can observe. */
+/**
+ * Repeats each transition of the corpus on the patched kernel and on the base, the kernel without the patch, and
+ * compares all that a process can observe. Does nothing if there is no base.
+ */
 final class BaseComparisons extends VisitSource {
-    /** A comparison enters its state on two kernels. */
+    /** Half the usual number, since a comparison builds its state on two kernels. */
     private static final int TRANSITIONS_PER_JOB = STATES_PER_JOB / 2;
 
     private final CorpusQueue queue;

@@ -17,17 +17,34 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Draws the range and the other arguments of a call, in one state of memory. The call may be undefined in that state.
+ * Draws the pages and the other arguments of one call, for the {@link ProgramGenerator}. The draws favour arguments
+ * that are likely to do something, but the call may still be one that the specification does not define in this state.
+ *
+ * <p>Addresses ({@code va}) are page numbers within the <em>test range</em>, the addresses that a program may use. The
+ * numbers in the draws are tuned odds: {@code dice.oneIn(8)} is true one time in 8, {@code chance(6, 8)} six times in
+ * 8, and a value that is listed twice in {@code dice.of} is twice as likely.
+ *
+ * @param memory the specification's state before the call
+ * @param shape the choices that hold for the whole program
  */
 record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dice dice) {
-    /** In a larger test range, calls on uniformly drawn pages would hardly meet. */
+    /**
+     * Up to this size of the test range, pages are drawn uniformly. In a larger range, calls would then rarely share a
+     * page.
+     */
     private static final int MAX_UNIFORM_PAGES = 128;
 
+    /** The largest test range in which a program maps device memory. */
     private static final int MAX_DEVICE_PAGES = 64;
+
     private static final int DESTINATION_ATTEMPTS = 6;
+
+    /** The large number of children that a {@code fork.idle} call gets now and then. */
     private static final int MANY_CHILDREN = 70;
 
-    /** The arguments that keep their values: the range, and those that other strategies vary. */
+    /**
+     * The arguments that {@link #on} does not draw: the range, which is given, and those that other strategies vary.
+     */
     private static final Set<Arg> NOT_DRAWN = Set.of(
             Arg.MM,
             Arg.VA,
@@ -47,12 +64,12 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
 
     /** Draws a call of a type, mostly in the process and on the pages of {@code focus}. */
     Call near(CallType type, Range focus) {
-        int mm = process(focus);
-        int len = length(type);
-        Range range = new Range(mm, fit(firstPage(focus, len), len), len);
-        boolean undoes = CallTable.row(type).has(CallRow.Flag.UNDOES);
-        boolean wholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoes ? 2 : 8);
-        return on(type, wholeVma ? wholeVma(AddressSpace.on(Call.of(type), range)) : range);
+        int mm = drawProcess(focus);
+        int len = drawLength(type);
+        Range range = new Range(mm, fitIntoTestRange(drawFirstPage(focus, len), len), len);
+        boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
+        boolean usesWholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoesEarlierCall ? 2 : 8);
+        return on(type, usesWholeVma ? wholeVma(AddressSpace.on(Call.of(type), range)) : range);
     }
 
     /** Draws a call of a type on exactly this range. */
@@ -60,14 +77,15 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         Call call = AddressSpace.on(Call.of(type), range);
         for (Arg arg : type.args()) {
             if (!NOT_DRAWN.contains(arg)) {
-                call = call.with(arg, value(arg, call, range));
+                call = call.with(arg, drawArgument(arg, call, range));
             }
         }
         if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
             call = call.with(Arg.OFF, 0);
         }
+        // Neither device memory nor a file on a disk can have PROT_MTE.
         boolean untaggableBacking =
-                call.has(Arg.DEVICE) || call.has(Arg.MAP) && memory.setup().has(Arg.FILE);
+                call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
         if (untaggableBacking || kernel.lacks(memory.setup(), call) != null) {
             return call.with(Arg.MTE, false);
         }
@@ -87,7 +105,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return new Range(call.mm(), first, end - first);
     }
 
-    /** Whether a page is in the same VMA as the page below it. */
+    /**
+     * Whether a page is in the same VMA as the page below it: the attributes are equal, and any file offsets are
+     * consecutive.
+     */
     private boolean continuesVma(int mm, int va) {
         if (va <= 0 || va >= memory.pages()) {
             return false;
@@ -95,7 +116,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return memory.vma(mm, va).advanced(0).equals(memory.vma(mm, va - 1).advanced(1));
     }
 
-    private int process(Range focus) {
+    /** Draws a live process, mostly that of {@code focus}. */
+    private int drawProcess(Range focus) {
         int mm = dice.oneIn(8) ? dice.below(Memory.PROCESSES) : focus.mm();
         while (!memory.alive(mm)) {
             mm = dice.below(Memory.PROCESSES);
@@ -103,7 +125,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return mm;
     }
 
-    private int length(CallType type) {
+    /** Draws a number of pages: one, a few, a large part of the test range, or a whole folio. */
+    private int drawLength(CallType type) {
         if (!type.takes(Arg.LEN)) {
             return 1;
         }
@@ -119,7 +142,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return Math.min(len, memory.pages());
     }
 
-    private int firstPage(Range focus, int len) {
+    private int drawFirstPage(Range focus, int len) {
         boolean inFocus = chance(6, 8);
         if (!inFocus) {
             return anyPage();
@@ -130,6 +153,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return focus.va() + dice.below(Math.min(focus.len(), shape.maxAccess()));
     }
 
+    /** Draws any page of a small test range. In a large range, draws one near the start, the middle or the end. */
     private int anyPage() {
         int pages = memory.pages();
         if (pages <= MAX_UNIFORM_PAGES) {
@@ -143,60 +167,60 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     /**
      * Moves a range into the test range, and mostly aligns it if its length is a power of two. Returns its first page.
      */
-    private int fit(int va, int len) {
+    private int fitIntoTestRange(int va, int len) {
         boolean align = Integer.bitCount(len) == 1 && !dice.oneIn(6);
         return Math.min(align ? va - va % len : va, memory.pages() - len);
     }
 
     /** Draws one argument of a call whose earlier arguments are set. */
-    private int value(Arg arg, Call call, Range range) {
+    private int drawArgument(Arg arg, Call call, Range range) {
         CallType type = call.type();
         boolean mmap = type == CallType.MMAP;
         Vma vma = memory.vma(range.mm(), range.va());
         return switch (arg) {
             case MAP -> shape.mapWeights().draw(dice);
-            case OFF -> fileOffset(vma, range);
-            case PROT -> protection(type, vma);
+            case OFF -> drawFileOffset(vma, range);
+            case PROT -> drawProtection(type, vma);
             case MTE -> flag(chance(shape.taggedInFour(), mmap ? 4 : 12));
             case POPULATE -> flag(dice.oneIn(mmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.unchecked() ? 3 : 20));
             case GROWSDOWN -> flag(mayGrowDown(call) && dice.oneIn(4));
             case DEVICE -> flag(mayMapDevice(call) && dice.oneIn(4));
             case WIDE -> flag(shape.wide() && mayBeWide(call, range));
-            case TO -> destination(type, range);
-            case GROW -> growth(call, range);
+            case TO -> drawDestination(type, range);
+            case GROW -> drawGrowth(call, range);
             case DONTUNMAP -> call.has(Arg.GROW) || memory.hugetlb() ? 0 : anyValue(arg);
-            case CHILD -> otherProcess(range.mm());
+            case CHILD -> drawOtherProcess(range.mm());
             case COUNT -> dice.oneIn(6) ? MANY_CHILDREN : dice.logarithmic(3);
-            case GRANULE -> firstGranule();
-            case GRANULES -> granuleCount(call);
-            case DATA, TAG -> storedValue(arg);
+            case GRANULE -> drawFirstGranule();
+            case GRANULES -> drawGranuleCount(call);
+            case DATA, TAG -> drawStoredValue(arg);
             case VARY -> shape.fewValues() ? arg.parse("no") : oneOf(arg, "by-page", "by-page", "by-granule");
-            case IO -> ioMode();
+            case IO -> drawIoMode();
             case WP -> flag(chance(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
-            case ORDER -> folioOrder(type);
+            case ORDER -> drawFolioOrder(type);
             case SMALLER -> memory.setup().get(arg);
             case CUT -> flag(dice.oneIn(4));
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case VIA -> dice.weighted(/* move_pages */ 24, /* mbind */ 8, /* migrate_pages */ 1);
             case MOVE, PFN -> arg.min();
-            case SWAP -> swapDevice();
+            case SWAP -> drawSwapDevice();
             default -> anyValue(arg);
         };
     }
 
     /** Mostly keeps the offset that the range maps already, or takes its address. */
-    private int fileOffset(Vma vma, Range range) {
+    private int drawFileOffset(Vma vma, Range range) {
         if (dice.oneIn(6)) {
-            return fit(anyPage(), range.len());
+            return fitIntoTestRange(anyPage(), range.len());
         }
         int offset = vma.fileBacked() ? vma.offset() : range.va();
         return Math.min(offset, memory.pages() - range.len());
     }
 
-    /** A new VMA is mostly writable, and an old one mostly changes. */
-    private int protection(CallType type, Vma vma) {
+    /** Draws the protection. A new or unwritable VMA mostly becomes writable, and a writable one mostly read-only. */
+    private int drawProtection(CallType type, Vma vma) {
         if (type == CallType.MMAP || !vma.has(Vma.Flag.WRITE)) {
             return dice.weighted(/* rw */ 14, /* ro */ 1, /* none */ 1);
         }
@@ -220,7 +244,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /** Draws where to move a range: often right beside it, where VMAs merge. */
-    private int destination(CallType type, Range source) {
+    private int drawDestination(CallType type, Range source) {
         int to = source.va();
         boolean inPlace = type == CallType.MREMAP && dice.oneIn(8);
         if (inPlace) {
@@ -228,7 +252,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         }
         int justBelow = Math.max(0, source.va() - source.len());
         for (int attempt = 0; attempt < DESTINATION_ATTEMPTS; attempt++) {
-            to = fit(dice.of(anyPage(), anyPage(), source.end(), justBelow), source.len());
+            to = fitIntoTestRange(dice.of(anyPage(), anyPage(), source.end(), justBelow), source.len());
             boolean overlapsSource = Math.abs(to - source.va()) < source.len();
             if (!overlapsSource) {
                 break;
@@ -237,23 +261,24 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return to;
     }
 
-    private int growth(Call mremap, Range range) {
+    /** Draws by how many pages an mremap grows its range. One that stays in place always grows. */
+    private int drawGrowth(Call mremap, Range range) {
         boolean inPlace = mremap.get(Arg.TO) == range.va();
         return inPlace || dice.oneIn(5) ? dice.logarithmic(4) : 0;
     }
 
-    private int otherProcess(int mm) {
+    private int drawOtherProcess(int mm) {
         return (mm + 1 + dice.below(Memory.PROCESSES - 1)) % Memory.PROCESSES;
     }
 
-    private int firstGranule() {
+    private int drawFirstGranule() {
         if (shape.fewValues()) {
             return 0;
         }
         return dice.of(0, 0, 0, 1, Arg.GRANULE.max(), dice.below(Content.GRANULES));
     }
 
-    private int granuleCount(Call call) {
+    private int drawGranuleCount(Call call) {
         if (shape.fewValues()) {
             return 1;
         }
@@ -261,27 +286,28 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.of(1, 1, restOfPage, dice.logarithmic(restOfPage));
     }
 
-    private int storedValue(Arg arg) {
+    /** Draws the data or the tag to store. With few values, pages become equal, so that KSM can merge them. */
+    private int drawStoredValue(Arg arg) {
         if (shape.fewValues()) {
             return dice.below(2);
         }
         return dice.oneIn(10) ? 0 : anyValue(arg);
     }
 
-    private int ioMode() {
+    private int drawIoMode() {
         if (!memory.setup().has(Arg.FILE)) {
             return Arg.IO.parse("buffered");
         }
         return dice.weighted(/* buffered */ 2, /* direct */ 1, /* dontcache */ 1);
     }
 
-    private int folioOrder(CallType type) {
+    private int drawFolioOrder(CallType type) {
         int largest = memory.setup().get(Arg.ORDER);
         int typical = type == CallType.THP ? largest : 0;
         return dice.of(0, typical, dice.below(largest + 1));
     }
 
-    private int swapDevice() {
+    private int drawSwapDevice() {
         if (dice.oneIn(4)) {
             return oneOf(Arg.SWAP, "zram", "brd", "loop", "file");
         }

@@ -8,7 +8,11 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import java.util.Set;
 
-/** Turns the weights of the call table into those of one program. Arrays are indexed by the ordinal of the type. */
+/**
+ * Draws how often one random program makes each type of call. This is swarm testing: starting from the weights in the
+ * {@link CallTable}, most types are left out, and one family of calls is stressed. Arrays of weights are indexed by the
+ * ordinal of the {@link CallType}.
+ */
 final class CallWeights {
     /** The weight of a call that a program makes often. */
     static final int COMMON = 30;
@@ -24,13 +28,13 @@ final class CallWeights {
     private CallWeights() {}
 
     /** Draws the weights of a program with these conditions: many calls get 0, and one family is stressed. */
-    static int[] draw(Dice dice, Set<Condition> program) {
+    static int[] draw(Dice dice, Set<Condition> conditions) {
         int keptInEight = dice.of(1, 2, 3, 5);
         int[] weights = new int[ROWS.size()];
         for (CallRow row : ROWS) {
             int weight = row.has(CallRow.Flag.RARE) && !dice.oneIn(8)
                     ? 0
-                    : row.weight().in(program);
+                    : row.weight().in(conditions);
             boolean kept = row.has(CallRow.Flag.ALWAYS) || dice.below(8) < keptInEight + (weight >= FREQUENT ? 2 : 0);
             weights[row.type().ordinal()] = kept ? weight * dice.of(1, 1, 2, 3) : 0;
         }
@@ -40,16 +44,16 @@ final class CallWeights {
                 weights[row.type().ordinal()] *= STRESS_FACTOR;
             }
         }
-        // Calls that are of little use alone bring their partners.
-        follow(weights, CallType.FORK, CallType.EXIT, 4);
-        follow(weights, CallType.FORK, CallType.RECLAIM, program.contains(Condition.HUGETLB) ? 100 : 3);
-        follow(weights, CallType.DMA, CallType.PIN, 3);
-        follow(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
+        // Some calls test little unless the program also makes a related call.
+        addPartner(weights, CallType.FORK, CallType.EXIT, 4);
+        addPartner(weights, CallType.FORK, CallType.RECLAIM, conditions.contains(Condition.HUGETLB) ? 100 : 3);
+        addPartner(weights, CallType.DMA, CallType.PIN, 3);
+        addPartner(weights, CallType.MLOCK, CallType.MUNLOCK, 2);
         return weights;
     }
 
-    /** Gives the follower at least the leader's weight divided by {@code divisor}. */
-    private static void follow(int[] weights, CallType leader, CallType follower, int divisor) {
-        weights[follower.ordinal()] = Math.max(weights[follower.ordinal()], weights[leader.ordinal()] / divisor);
+    /** Gives {@code partner} at least the weight of {@code call}, divided by {@code divisor}. */
+    private static void addPartner(int[] weights, CallType call, CallType partner, int divisor) {
+        weights[partner.ordinal()] = Math.max(weights[partner.ordinal()], weights[call.ordinal()] / divisor);
     }
 }

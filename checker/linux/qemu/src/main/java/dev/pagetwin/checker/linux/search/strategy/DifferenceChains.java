@@ -25,25 +25,35 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Follows a difference from the base to its harm. Each job adds a call to a state in which the kernels differ, in many
- * ways, and then reclaims the pages and reads them back. A chain goes on while its pages still differ;
- * {@link DifferingStates} says which goes on first.
+ * Finds out whether a difference between the patched kernel and the base, the kernel without the patch, does harm.
+ * {@link DifferingStates} queues the states in which the two differ. This source has two kinds of job:
+ *
+ * <ul>
+ *   <li>A <em>turn</em> takes the most promising of those states. It tries many calls there, each followed by a
+ *       swap-out and a read-back. If the pages still differ after a call, that state is queued too, so a <em>chain</em>
+ *       of calls grows.
+ *   <li>A <em>variation</em> repeats the call that caused a difference in other start states. A wrong bit may be
+ *       harmless in a memfd, and lose data on a disk.
+ * </ul>
  */
 final class DifferenceChains extends VisitSource {
-    /** The calls that act on what a page has become, and that the builders of states lack. */
-    private static final Set<CallType> USES = Set.of(CallType.READ, CallType.STG, CallType.SWAPOFF);
+    /** Calls whose effect depends on the state of a page, and that {@link Alphabet#builders} lacks. */
+    private static final Set<CallType> PAGE_USING_CALLS = Set.of(CallType.READ, CallType.STG, CallType.SWAPOFF);
 
-    /** The calls in a turn, unless it is the first with a new difference. */
+    /** The moves in one turn. The first turn of a new difference has no such limit. */
     private static final int CALLS_PER_TURN = 12;
 
-    /** How many calls go on from known states for each that looks for the difference in another start state. */
+    /** For this many moves in turns, one start state is tried in a variation. */
     private static final int CALLS_PER_VARIATION = 4;
 
     private final DifferingStates differingStates;
     private final TryCounts<Move> triedMoves = new TryCounts<>();
     private final TryCounts<DifferingState> variedCauses = new TryCounts<>();
     private final Map<List<String>, TryCounts<Value>> triedValues = new HashMap<>();
+
+    /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
+
     private int callsSinceVariations;
 
     DifferenceChains(VisitPlanner planner) {
@@ -55,12 +65,12 @@ final class DifferenceChains extends VisitSource {
     List<Plan> plans() {
         if (callsSinceVariations >= CALLS_PER_VARIATION * STATES_PER_JOB) {
             callsSinceVariations -= CALLS_PER_VARIATION * STATES_PER_JOB;
-            List<Plan> variations = variations();
+            List<Plan> variations = planVariations();
             if (!variations.isEmpty()) {
                 return variations;
             }
         }
-        Plan turn = differingStates.nextTurn(this::calls);
+        Plan turn = differingStates.nextTurn(this::chooseMoves);
         if (turn == null) {
             return List.of();
         }
@@ -69,17 +79,18 @@ final class DifferenceChains extends VisitSource {
     }
 
     /**
-     * Causes a known difference in other start states. A wrong bit may be harmless in a memfd, and lose data on a disk.
+     * Takes the cause of a difference that was varied least, and plans its last move in other start states. One of
+     * those is simpler, and each of the others has one new value.
      */
-    private List<Plan> variations() {
+    private List<Plan> planVariations() {
         List<Plan> plans = new ArrayList<>();
         for (DifferingState cause : variedCauses.takeLeastTried(differingStates.causes(), 1)) {
             State state = cause.state();
-            List<Value> others = dice.shuffled(Dimension.VALUES);
-            others.removeAll(state.start().values());
+            List<Value> otherValues = dice.shuffled(Dimension.VALUES);
+            otherValues.removeAll(state.start().values());
             TryCounts<Value> tries = triedValues.computeIfAbsent(cause.differing(), absent -> new TryCounts<>());
-            List<List<Value>> changes = new ArrayList<>(List.of(someDefaults()));
-            tries.takeLeastTried(others, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
+            List<List<Value>> changes = new ArrayList<>(List.of(drawDefaultValues()));
+            tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
             List<Move> earlier = state.depth() == 0 ? List.of() : state.before().moves();
             for (List<Value> values : changes) {
                 StartState start = corpus.valid().vary(state.start(), values);
@@ -92,46 +103,54 @@ final class DifferenceChains extends VisitSource {
     }
 
     /** The default values of a random half of the dimensions. */
-    private List<Value> someDefaults() {
+    private List<Value> drawDefaultValues() {
         return StartState.DEFAULT.values().stream()
                 .filter(value -> dice.oneIn(2))
                 .toList();
     }
 
-    /** A new difference gets each call that changes pages. A known one first gets those that have acted on it. */
-    private List<Move> calls(DifferingState candidate) {
+    /** Chooses the moves of a state's next turn, and remembers them. */
+    private List<Move> chooseMoves(DifferingState candidate) {
         Set<Move> planned = plannedMoves.computeIfAbsent(candidate.state(), absent -> new HashSet<>());
-        List<Move> moves = calls(candidate, planned);
+        List<Move> moves = chooseMoves(candidate, planned);
         planned.addAll(moves);
         return moves;
     }
 
-    private List<Move> calls(DifferingState candidate, Set<Move> planned) {
+    /**
+     * Chooses moves that are not yet {@code planned}. The first turn of a new difference gets all moves that change
+     * pages. Any other turn draws from the first of these lists that has a move left: the moves that have changed this
+     * difference before, the moves that change pages, and all moves.
+     */
+    private List<Move> chooseMoves(DifferingState candidate, Set<Move> planned) {
         Alphabet alphabet = planner.alphabet(candidate.state());
-        List<Move> changing = changingPages(alphabet, candidate.state());
+        List<Move> changing = movesChangingPages(alphabet, candidate.state());
         if (planned.isEmpty() && candidate.isFirst()) {
             return changing;
         }
         List<Move> acting = dice.shuffled(alphabet.all());
         acting.retainAll(differingStates.actingOn(candidate.differing()));
-        return Stream.of(acting, changing, planner.offer(alphabet.all()))
-                .map(moves ->
-                        moves.stream().filter(move -> !planned.contains(move)).toList())
-                .filter(untried -> !untried.isEmpty())
-                .findFirst()
-                .map(untried -> triedMoves.takeLeastTried(untried, CALLS_PER_TURN))
-                .orElse(List.of());
+        for (List<Move> moves : List.of(acting, changing, planner.offer(alphabet.all()))) {
+            List<Move> untried =
+                    moves.stream().filter(move -> !planned.contains(move)).toList();
+            if (!untried.isEmpty()) {
+                return triedMoves.takeLeastTried(untried, CALLS_PER_TURN);
+            }
+        }
+        return List.of();
     }
 
     /** The calls that lead to other page states, and the one that has made the difference. */
-    private static List<Move> changingPages(Alphabet alphabet, State state) {
+    private static List<Move> movesChangingPages(Alphabet alphabet, State state) {
         List<Move> moves = new ArrayList<>(alphabet.builders());
-        // The alphabet has the plain call on the whole folio before its variants.
-        Set<List<Object>> uses = new HashSet<>();
+        record CallByProcess(CallType type, int mm) {}
+
+        // Each process gets the first move of each type, which is the plain call on the whole folio.
+        Set<CallByProcess> added = new HashSet<>();
         for (Move move : alphabet.all()) {
-            if (USES.contains(move.type())
-                            && uses.add(List.of(move.type(), move.call().mm()))
-                    || move.equals(state.last())) {
+            boolean isFirstUse = PAGE_USING_CALLS.contains(move.type())
+                    && added.add(new CallByProcess(move.type(), move.call().mm()));
+            if (isFirstUse || move.equals(state.last())) {
                 moves.add(move);
             }
         }
@@ -147,8 +166,8 @@ final class DifferenceChains extends VisitSource {
     }
 
     /**
-     * Enough for all calls of a turn, since entering a state on both kernels costs as much as several. A stall ends the
-     * job.
+     * Allows enough steps for all moves of a turn, since entering a state on both kernels costs as much as several
+     * moves.
      */
     @Override
     long stepsPerJob() {

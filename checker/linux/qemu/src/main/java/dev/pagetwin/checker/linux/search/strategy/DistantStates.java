@@ -17,25 +17,31 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Goes to states that differ from the known ones in many dimensions. Mostly it makes the calls there that reach the
- * patch. While a changed function has not run, half of its jobs make any calls in the next covering start state.
+ * The part of the directed search that makes large jumps between start states. It has two kinds of job:
+ *
+ * <ul>
+ *   <li>Mostly it takes transitions from the corpus, and repeats each call in a state with many other values.
+ *   <li>Otherwise it makes many arbitrary calls in the next of the covering start states, which together have every
+ *       pair of values. It does so in half of its jobs while a changed function has not run, and always if there is no
+ *       patch or the corpus is empty.
+ * </ul>
  */
 final class DistantStates extends VisitSource {
     private static final int VALUES_CHANGED = 12;
 
-    private final List<StartState> starts;
+    private final List<StartState> coveringStarts;
     private final boolean endsAtPatch;
     private final CorpusQueue queue;
     private final Map<Integer, TryCounts<Value>> triedValuesByPath = new HashMap<>();
     private int startsUsed;
 
-    DistantStates(VisitPlanner planner, List<StartState> starts) {
-        this(planner, starts, /* endsAtPatch= */ false);
+    DistantStates(VisitPlanner planner, List<StartState> coveringStarts) {
+        this(planner, coveringStarts, /* endsAtPatch= */ false);
     }
 
-    private DistantStates(VisitPlanner planner, List<StartState> starts, boolean endsAtPatch) {
+    private DistantStates(VisitPlanner planner, List<StartState> coveringStarts, boolean endsAtPatch) {
         super(planner);
-        this.starts = starts;
+        this.coveringStarts = coveringStarts;
         this.endsAtPatch = endsAtPatch;
         this.queue = CorpusQueue.repeating(planner.corpus(), Transition::plain);
     }
@@ -43,8 +49,8 @@ final class DistantStates extends VisitSource {
     /**
      * A source that ends once a call has run the patch. Other strategies need such a call, and the index may have none.
      */
-    static DistantStates untilPatchRuns(VisitPlanner planner, List<StartState> starts) {
-        return new DistantStates(planner, starts, /* endsAtPatch= */ true);
+    static DistantStates untilPatchRuns(VisitPlanner planner, List<StartState> coveringStarts) {
+        return new DistantStates(planner, coveringStarts, /* endsAtPatch= */ true);
     }
 
     @Override
@@ -58,7 +64,7 @@ final class DistantStates extends VisitSource {
         }
         List<Plan> plans = new ArrayList<>();
         for (Transition transition : queue.next(STATES_PER_JOB)) {
-            State state = planner.stateTowards(transition, target(transition));
+            State state = planner.stateTowards(transition, drawTargetState(transition));
             plans.add(planner.repeatIn(state, transition));
         }
         return plans;
@@ -70,8 +76,12 @@ final class DistantStates extends VisitSource {
         return planner.plan(state, moves, Checks.DIRECTED);
     }
 
-    /** Chooses the values to adopt. Covering states alone would not do: a value with many conflicts is rare in them. */
-    private StartState target(Transition transition) {
+    /**
+     * Draws the start state towards which a transition's state is changed: a covering state, or the transition's own
+     * with the values that its path has tried least. Covering states alone would rarely have a value with many
+     * conflicts.
+     */
+    private StartState drawTargetState(Transition transition) {
         if (dice.oneIn(3)) {
             return nextStart();
         }
@@ -81,6 +91,6 @@ final class DistantStates extends VisitSource {
     }
 
     private StartState nextStart() {
-        return starts.get(startsUsed++ % starts.size());
+        return coveringStarts.get(startsUsed++ % coveringStarts.size());
     }
 }

@@ -9,7 +9,10 @@ import dev.pagetwin.checker.linux.search.Source;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Checks each error path for leaks that {@link FaultInjection} has added to the corpus. */
+/**
+ * Runs a {@link LeakCheck} for each transition with an injected failure that {@link FaultInjection} has added to the
+ * corpus.
+ */
 final class ErrorPathLeakChecks implements Source {
     private final Capabilities kernel;
     private final CorpusQueue queue;
@@ -19,7 +22,10 @@ final class ErrorPathLeakChecks implements Source {
         this.queue = CorpusQueue.once(corpus, transition -> transition.move().injected() && transition.judged());
     }
 
-    /** A job has one program, since an injected failure hits its place again only in the first. */
+    /**
+     * Returns a job with a single program, since an injected failure hits the same place only in the first program of a
+     * batch.
+     */
     @Override
     public @Nullable Job next() {
         return LeakCheck.of(queue.next(1), kernel);

@@ -18,7 +18,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The breadth-first search of {@code explore}: makes every call after up to {@code depth - 1} calls that build states.
+ * The breadth-first search of {@code explore}. In each state it makes every move of the {@link Alphabet}. The states
+ * after the {@link Alphabet#builders} join the frontier, unless an equal state was reached before. A test has at most
+ * {@code depth} moves.
  */
 final class EveryCall extends VisitSource {
     /** States with the same start and the same {@link JobResult.Made#key} count as one. */
@@ -75,6 +77,10 @@ final class EveryCall extends VisitSource {
         }
     }
 
+    /**
+     * Whether the state after a transition counts as reached: the move is a builder or idle, it has not failed, and a
+     * further move fits within the depth.
+     */
     private boolean buildsState(Transition transition) {
         return !transition.failed()
                 && transition.after().depth() < depth

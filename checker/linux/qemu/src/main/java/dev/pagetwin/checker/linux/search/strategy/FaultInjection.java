@@ -29,15 +29,23 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Fails each allocation and each swap I/O of a call in turn, and kills its process in it.  */
+/**
+ * Tests the error paths of calls. A job is a <em>sweep</em>: it makes one call many times from the same snapshot. The
+ * first time, the call's first allocation or swap I/O fails; the next time its second; and so on, until the call has
+ * nothing left to fail. Another kind of sweep sends SIGKILL to the process during the call.
+ *
+ * <p>The calls come from the corpus, where each gets one sweep for each kind of {@link Injection}, and from the
+ * <em>seeds</em>, which are programs of the base's index that enter a changed function. A sweep that stops at its limit
+ * with failures left is <em>capped</em>.
+ */
 public final class FaultInjection implements Source {
     /** How many failures one sweep injects. The further allocations of a call are mostly a loop over its pages. */
-    private static final int MAX_FAILURES = 24;
+    private static final int MAX_FAILURES_PER_SWEEP = 24;
 
-    /** While changed code has not run, one call of each type goes on up to this allocation. */
-    private static final int LAST_FAILURE = 160;
+    /** A capped sweep is continued only until it has injected this many failures; see {@link #mayContinue}. */
+    private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
-    private static final int KILLS = 4;
+    private static final int KILLS_PER_SWEEP = 4;
     private static final int SWEEP_STEPS = 4 * SearchBudget.JOB;
 
     /** The kinds of injected failure, in the order of a transition's turns. */
@@ -53,14 +61,21 @@ public final class FaultInjection implements Source {
     private final Deque<State> seeds;
     private final CorpusQueue calls;
 
-    private final Map<CallType, State> longSweeps = new EnumMap<>(CallType.class);
-    private final Deque<Sweep> unfinished = new ArrayDeque<>();
+    /** For each type of call, the state of the only sweep that may be continued. */
+    private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
+
+    private final Deque<Sweep> continuations = new ArrayDeque<>();
 
     private long sweeps;
     private long injected;
-    private long capped;
+    private long cappedSweeps;
 
-    /** {@code seeds} are the programs of the index that enter a changed function. Some do so only on an error path. */
+    /**
+     * Creates the source.
+     *
+     * @param seeds the programs of the index that enter a changed function. Only those with an injected failure are
+     *     used
+     */
     public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
         this.corpus = corpus;
         this.dice = dice;
@@ -81,8 +96,8 @@ public final class FaultInjection implements Source {
 
     @Override
     public @Nullable Job next() {
-        if (!unfinished.isEmpty()) {
-            return unfinished.remove();
+        if (!continuations.isEmpty()) {
+            return continuations.remove();
         }
         CorpusQueue.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.nextTurn() : null;
         if (next == null) {
@@ -100,7 +115,7 @@ public final class FaultInjection implements Source {
         StartState fallible = corpus.valid().vary(from.start(), wanted);
         return switch (injection) {
             case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
-            // Another process has to be left.
+            // The fork leaves a process alive that can read the pages back.
             case KILL -> sweep(from.then(Move.parse("fork")), move.with(Arg.KILL, 1));
             case ALLOCATION -> sweep(from, move);
         };
@@ -111,8 +126,8 @@ public final class FaultInjection implements Source {
     }
 
     /**
-     * Kills a call at a few moments if its move has {@link Arg#KILL}. Otherwise tries each {@link Arg#FAIL_NTH} after
-     * the move's.
+     * The job of one sweep. If the move has {@link Arg#KILL}, the process is killed at a few random moments of the
+     * call. Otherwise the job tries each value of {@link Arg#FAIL_NTH} above the move's own.
      */
     record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
         @Override
@@ -124,13 +139,13 @@ public final class FaultInjection implements Source {
             if (move.call().has(Arg.KILL)) {
                 kill(worker, visit);
             } else {
-                fail(worker, visit);
+                failEachInTurn(worker, visit);
             }
         }
 
-        private void fail(Worker worker, Visit visit) {
-            int done = move.call().get(Arg.FAIL_NTH);
-            for (int nth = done + 1; nth <= done + MAX_FAILURES && !worker.spent(SWEEP_STEPS); nth++) {
+        private void failEachInTurn(Worker worker, Visit visit) {
+            int alreadyFailed = move.call().get(Arg.FAIL_NTH);
+            for (int nth = alreadyFailed + 1; nth <= alreadyFailed + MAX_FAILURES_PER_SWEEP && !worker.spent(SWEEP_STEPS); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -146,7 +161,7 @@ public final class FaultInjection implements Source {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
             Dice dice = new Dice(seed);
-            for (int i = 0; profile != null && i < KILLS && !worker.spent(SearchBudget.JOB); i++) {
+            for (int i = 0; profile != null && i < KILLS_PER_SWEEP && !worker.spent(SearchBudget.JOB); i++) {
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -165,19 +180,22 @@ public final class FaultInjection implements Source {
             return;
         }
         int lastFailed = sweep.move.call().get(Arg.FAIL_NTH) + injectedNow;
-        if (injectedNow > 0 && lastFailed < LAST_FAILURE && mayGoOn(sweep)) {
-            unfinished.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
+        if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
+            continuations.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
         } else {
-            capped++;
+            cappedSweeps++;
         }
     }
 
-    /** While changed code has not run, the first capped sweep of each type of call goes on. */
-    private boolean mayGoOn(Sweep sweep) {
+    /**
+     * Whether a capped sweep is continued. That happens only while some changed code has not run, and in only one state
+     * for each type of call.
+     */
+    private boolean mayContinue(Sweep sweep) {
         if (corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0) {
             return false;
         }
-        State chosen = longSweeps.computeIfAbsent(sweep.move.type(), absent -> sweep.from);
+        State chosen = continuedStateByCallType.computeIfAbsent(sweep.move.type(), absent -> sweep.from);
         return chosen.equals(sweep.from);
     }
 
@@ -190,6 +208,6 @@ public final class FaultInjection implements Source {
     @Override
     public Map<String, Long> leftOut() {
         return Map.of(
-                "calls with further failures to inject", capped + unfinished.size() + calls.waiting() + seeds.size());
+                "calls with further failures to inject", cappedSweeps + continuations.size() + calls.waiting() + seeds.size());
     }
 }

@@ -24,16 +24,18 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs a call on one CPU while the other is stopped in a TLB flush: PTEs are cleared, and TLBs still hold them. On one
- * CPU that never shows, since the flush is under a spinlock or a context switch completes it.
+ * Looks for missing TLB flushes, with races on two CPUs. One CPU is suspended during a TLB flush: it has cleared PTEs,
+ * which TLBs may still hold. Meanwhile the other CPU makes a call on the same pages. A guest with one CPU never shows
+ * this window, since the flush happens under a spinlock, or a context switch completes it.
+ *
+ * <p>A call from the corpus is paired with a call of the opposite kind: a call that revokes access races against
+ * reclaim, and a call that unmaps pages through the reverse map races against {@code MADV_DONTNEED}.
  */
 final class FlushRaces implements Source {
     private static final int CPUS = 2;
     private static final int SCHEDULES = 12;
 
-    /**
-     * The schedule in which the calls swap their roles, since the patch may also be on the side that owes the flush.
-     */
+    /** The index of the one schedule in which the two calls swap threads, since the patch may be on either side. */
     private static final int SWAPPED_SCHEDULE = 1;
 
     /** Calls that find PTEs through the reverse map, and defer their flush. */
@@ -49,10 +51,10 @@ final class FlushRaces implements Source {
 
     FlushRaces(RacePlanner planner) {
         this.planner = planner;
-        this.queue = CorpusQueue.repeating(planner.corpus(), FlushRaces::flushes);
+        this.queue = CorpusQueue.repeating(planner.corpus(), FlushRaces::involvesFlush);
     }
 
-    private static boolean flushes(Transition transition) {
+    private static boolean involvesFlush(Transition transition) {
         CallType type = transition.move().type();
         return RacePlanner.mayRace(transition) && (REVOKERS.contains(type) || UNMAPPERS.contains(type));
     }
@@ -63,7 +65,7 @@ final class FlushRaces implements Source {
         if (transition == null) {
             return null;
         }
-        // Most states have no PTE that reclaim can take, or that is unfolded. So plain states come first.
+        // Few states have a PTE that reclaim can take or that is outside a contpte block, so simple states come first.
         List<String> sizes =
                 REVOKERS.contains(transition.move().type()) ? List.of("small", "mthp") : List.of("contpte");
         List<State> states = new ArrayList<>();
@@ -83,7 +85,10 @@ final class FlushRaces implements Source {
         planner.learn(result);
     }
 
-    /** Races in the first of the states in which the call runs the patch, or else in the last. */
+    /**
+     * The job that runs the schedules of one race. It uses the first of {@code states} in which the call runs the
+     * patch, or else the last.
+     */
     record InFlush(List<State> states, Move move, long seed) implements Job {
         @Override
         public void run(Worker worker) {
@@ -101,22 +106,23 @@ final class FlushRaces implements Source {
 
         /** Returns false, and runs no schedule, if the race is impossible or misses the patch. */
         private boolean tryRace(Worker worker, State state, AddressSpace space, Move variant) {
-            Call own = RaceRunner.forThread(space.place(variant), 0);
-            Call other = RaceRunner.forThread(space.place(partner().with(Arg.MM, own.mm())), 1);
-            Race race = Race.of(space, CPUS, List.of(own, other));
+            Call testedCall = RaceRunner.forThread(space.place(variant), 0);
+            Call partnerCall = RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), 1);
+            Race race = Race.of(space, CPUS, List.of(testedCall, partnerCall));
             if (race == null) {
                 return false;
             }
-            Profile profile = worker.profile(race.path(), own);
+            Profile profile = worker.profile(race.path(), testedCall);
             boolean lastResort = state.equals(states.get(states.size() - 1))
                     && space.place(variant).equals(space.place(move));
             if (profile == null || !lastResort && worker.kernels().directed() && !profile.runsPatch()) {
                 return false;
             }
-            runSchedules(worker, state, race, Race.of(space, CPUS, List.of(other, own)), profile);
+            runSchedules(worker, state, race, Race.of(space, CPUS, List.of(partnerCall, testedCall)), profile);
             return true;
         }
 
+        /** Returns the call to race against: reclaim for a revoking call, and else {@code MADV_DONTNEED}. */
         private Move partner() {
             return REVOKERS.contains(move.type())
                     ? Move.of(Call.of(CallType.RECLAIM), Part.WHOLE)

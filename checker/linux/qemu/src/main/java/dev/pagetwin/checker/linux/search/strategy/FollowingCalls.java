@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Takes a transition of the corpus, makes similar calls in its place, and makes further calls after it. */
+/**
+ * The part of the directed search that varies the calls around a transition of the corpus. Each job has two plans. The
+ * first makes similar calls instead of the transition's call. The second makes further calls after it, since a wrong
+ * state may do harm only later.
+ */
 final class FollowingCalls extends VisitSource {
     private final CorpusQueue queue;
     private final Map<Integer, TryCounts<Move>> triedBuildersByPath = new HashMap<>();
@@ -39,6 +43,7 @@ final class FollowingCalls extends VisitSource {
         return planner.plan(transition.from(), moves, Checks.DIRECTED);
     }
 
+    /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
         List<Move> offered = planner.offer(planner.alphabet(transition.from()).all());
         if (!transition.idle()) {
@@ -59,6 +64,10 @@ final class FollowingCalls extends VisitSource {
         return moves;
     }
 
+    /**
+     * Plans moves in the state after a transition: the same move again, moves that reach the patch, moves that change
+     * the state of the pages, and then random ones.
+     */
     private Plan callsAfter(Transition transition) {
         State after = transition.after();
         Alphabet alphabet = planner.alphabet(after);

@@ -19,8 +19,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Races a transition of the corpus against other calls, with several schedules each: in both roles, with one preemption
- * or two, and on one CPU or two.
+ * Races the call of a transition from the corpus against other calls, its <em>partners</em>. Each pair runs with
+ * several random <em>schedules</em>, which differ in the call that is interrupted, in the moment, and in whether there
+ * is a second preemption. Some jobs use two CPUs. {@link ManyStates} is the counterpart that varies the state instead.
  */
 final class ManySchedules implements Source {
     private static final int SCHEDULES_PER_PARTNER = 4;
@@ -63,8 +64,9 @@ final class ManySchedules implements Source {
     }
 
     /**
-     * A few schedules of a call against each partner. {@link Move#IDLE} stands for the call that has led to the state:
-     * if that is interrupted, the changed code finds its work half done.
+     * The job that runs a few schedules of {@code move} against each partner. The partner {@link Move#IDLE} stands for
+     * the last call that built the state. That call is then the interrupted one, so that {@code move} finds its work
+     * half done.
      */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override
@@ -86,26 +88,29 @@ final class ManySchedules implements Source {
             }
         }
 
-        /** Gives the calls their roles. Returns null if the executor cannot run that race. */
+        /**
+         * Draws which call is interrupted, and which runs in the second thread. Returns null if the executor cannot run
+         * that race.
+         */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> path = space.program().calls();
-            Call own = RaceRunner.forThread(space.place(move), 0);
-            Call previous = RaceRunner.forThread(path.get(path.size() - 1), 1);
+            Call testedCall = RaceRunner.forThread(space.place(move), 0);
+            Call previousCall = RaceRunner.forThread(path.get(path.size() - 1), 1);
             if (partner.equals(Move.IDLE)) {
                 AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
                 if (earlier != null) {
-                    return Race.of(earlier, cpus, List.of(previous, own));
+                    return Race.of(earlier, cpus, List.of(previousCall, testedCall));
                 }
             }
-            Call other = RaceRunner.forThread(space.place(partner), 1);
+            Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
             if (dice.oneIn(3)) {
-                return Race.of(space, cpus, List.of(other, own));
+                return Race.of(space, cpus, List.of(partnerCall, testedCall));
             }
             if (dice.oneIn(6)) {
                 // ABA: the page changes, and returns to the state in which the first call found it.
-                return Race.of(space, cpus, List.of(own, other, previous.with(Arg.MM, other.mm())));
+                return Race.of(space, cpus, List.of(testedCall, partnerCall, previousCall.with(Arg.MM, partnerCall.mm())));
             }
-            return Race.of(space, cpus, List.of(own, other));
+            return Race.of(space, cpus, List.of(testedCall, partnerCall));
         }
     }
 }

@@ -27,9 +27,18 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Races in many states, with one schedule for each partner: a race is missed more often for want of the state than of
- * the schedule. Each combination of call, backing and folio size gets equal turns. A turn takes a state of the corpus,
- * and changes one dimension.
+ * Runs races in many different states, with only one random schedule for each pair of calls. A race bug is missed more
+ * often because the state is wrong than because the timing is. {@link ManySchedules} is the counterpart that varies the
+ * timing.
+ *
+ * <p>The transitions of the corpus are grouped by type of call, backing and folio size, and the groups take turns. In a
+ * turn, the source:
+ *
+ * <ol>
+ *   <li>picks a transition of the group;
+ *   <li>changes one dimension of its start state;
+ *   <li>asks the {@link RacePlanner} for <em>partners</em>, the calls to race against the transition's call.
+ * </ol>
  */
 final class ManyStates implements Source {
     private static final int STATES_PER_JOB = 3;
@@ -49,6 +58,10 @@ final class ManyStates implements Source {
             this.distance = distance;
         }
 
+        /**
+         * The group's turns, weighted by its distance from the patch. The group with the lowest load gets the next
+         * turn.
+         */
         double load() {
             return (turns + 1) * StrictMath.pow(DISTANCE_FACTOR, distance.ordinal());
         }
@@ -72,15 +85,15 @@ final class ManyStates implements Source {
     public @Nullable Job next() {
         readNewEntries();
         Distance limit = corpus.maxUsefulDistance();
-        List<Group> useful = groups.values().stream()
+        List<Group> usefulGroups = groups.values().stream()
                 .filter(group -> group.distance.compareTo(limit) <= 0)
                 .toList();
-        if (useful.isEmpty()) {
+        if (usefulGroups.isEmpty()) {
             return null;
         }
         List<Target> targets = new ArrayList<>();
         for (int i = 0; i < STATES_PER_JOB; i++) {
-            targets.add(takeTurn(Collections.min(useful, Comparator.comparingDouble(Group::load))));
+            targets.add(takeTurn(Collections.min(usefulGroups, Comparator.comparingDouble(Group::load))));
         }
         return new Batch(targets, planner.mayUseTwoCpus() ? 2 : 1, dice.seed());
     }
@@ -109,8 +122,8 @@ final class ManyStates implements Source {
     }
 
     /**
-     * Gives a transition's start state the least tried value that keeps its backing and folio size, and likely its
-     * path.
+     * Returns a transition's start state with one other value: the least tried one that keeps the backing and the folio
+     * size. Values with which the call would probably take another path through the patch are mostly skipped.
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
@@ -144,8 +157,8 @@ final class ManyStates implements Source {
     record Target(State state, Move move, List<Move> partners) {}
 
     /**
-     * One schedule for each partner of each target. A costly state ends early, so that it does not take the steps of
-     * many.
+     * The job that runs one schedule for each partner of each target. Each target has its own limit of steps, so that a
+     * costly state cannot use up those of the others.
      */
     record Batch(List<Target> targets, int cpus, long seed) implements Job {
         @Override
@@ -162,13 +175,13 @@ final class ManyStates implements Source {
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
-            Call own = RaceRunner.forThread(space.place(target.move), 0);
+            Call testedCall = RaceRunner.forThread(space.place(target.move), 0);
             for (Move partner : target.partners) {
                 if (worker.spent(limit)) {
                     return;
                 }
-                Call other = RaceRunner.forThread(space.place(partner), 1);
-                Race race = Race.of(space, cpus, dice.oneIn(3) ? List.of(other, own) : List.of(own, other));
+                Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
+                Race race = Race.of(space, cpus, dice.oneIn(3) ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall));
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;
                 }

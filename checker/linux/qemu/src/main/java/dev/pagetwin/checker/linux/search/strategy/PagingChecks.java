@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Holds the transitions of the corpus to the {@link PagingRules}. */
+/**
+ * Checks each transition of the corpus against the {@link PagingRules}, the rules on reclaim and mlock. These jobs run
+ * on top of the search's budget.
+ */
 final class PagingChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 3;
 

@@ -19,16 +19,22 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The job that holds whole programs to the {@link PagingRules}. The base runs only those that break a rule. */
+/**
+ * The job that checks programs against the {@link PagingRules}, the rules on reclaim and mlock. If a program breaks
+ * such a rule, the base, which is the kernel without the patch, runs it too, so that only a regression is reported.
+ */
 record PagingJob(List<Program> programs) implements Job {
-    /** The programs that put a move to the test. Empty if the rules cannot judge it. */
+    /**
+     * Returns up to three programs that test a move: one reclaims all pages after it, one makes it in locked VMAs, and
+     * one only observes the pages if a VMA is locked already. Programs that the rules cannot judge are left out.
+     */
     static List<Program> programsFor(Capabilities kernel, State from, Move move) {
         AddressSpace before = AddressSpace.of(kernel, from);
         AddressSpace after = before == null ? null : before.then(move);
         List<Program> programs = new ArrayList<>();
         if (before != null && after != null) {
-            addIfRunnable(programs, reclaimed(after));
-            addIfRunnable(programs, locked(before, move));
+            addIfRunnable(programs, withReclaim(after));
+            addIfRunnable(programs, withMoveInLockedVmas(before, move));
             // A further mlock() would repair the pages that an earlier call has left without their flag.
             if (PagingRules.hasLockedVma(after.memory())) {
                 addIfRunnable(programs, after.then(after.observation(false)));
@@ -46,10 +52,10 @@ record PagingJob(List<Program> programs) implements Job {
     }
 
     /**
-     * Unlocks the pages and reclaims them. It then reads one back, whose neighbours may be read ahead, and reclaims
-     * again.
+     * Appends calls that unlock the pages and reclaim them, read one back, which may read its neighbours ahead, and
+     * reclaim again. Returns null if the rules would not require all pages to be reclaimed.
      */
-    private static @Nullable AddressSpace reclaimed(AddressSpace after) {
+    private static @Nullable AddressSpace withReclaim(AddressSpace after) {
         AddressSpace space = after.then(after.onEachVma(Call.of(CallType.MUNLOCK)));
         if (space == null || !PagingRules.mustReclaimAll(space.program(), space.memory())) {
             return null;
@@ -66,7 +72,7 @@ record PagingJob(List<Program> programs) implements Job {
     }
 
     /** Makes a move in locked VMAs. They are locked on fault, so the pages stay as they are. */
-    private static @Nullable AddressSpace locked(AddressSpace before, Move move) {
+    private static @Nullable AddressSpace withMoveInLockedVmas(AddressSpace before, Move move) {
         AddressSpace locked = before.then(before.onEachVma(Call.of(CallType.MLOCK)));
         AddressSpace after = locked == null ? null : locked.then(move);
         return after == null ? null : after.then(after.observation(false));

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes a call of the corpus with each flag and on each part of a plain folio, with tags and without. Most memory is in
- * such a state, but hardly any covering start state is, and so few programs of the index are.
+ * The part of the directed search that tests calls in the most ordinary states. For each combination of call type,
+ * backing and folio size in the corpus, it makes the call with each flag and on each part of a folio that is otherwise
+ * in the default state, with MTE tags and without. Most real memory is in such a state, but the generated start states,
+ * which combine many unusual values, hardly ever are.
  */
 final class PlainFolios extends VisitSource {
     private static final List<StartState> PLAIN_STATES = List.of(StartState.DEFAULT, StartState.parse("tags=none"));

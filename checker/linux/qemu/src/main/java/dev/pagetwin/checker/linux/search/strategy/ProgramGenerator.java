@@ -22,8 +22,16 @@ import java.util.stream.IntStream;
 /**
  * Builds one random program that the specification defines and the kernel supports.
  *
- * <p>This is swarm testing: each program leaves out many types of call and stresses a few, which reaches deep states
- * that a uniform mix keeps undoing. Calls tend to use the pages of the call before them.
+ * <ol>
+ *   <li>It draws a {@link ProgramShape} and a weight for each type of call. This is swarm testing: each program leaves
+ *       out many types and stresses a few, which reaches deep states that a uniform mix would keep undoing.
+ *   <li>It repeatedly draws a type, and has a {@link CallGenerator} draw the arguments, mostly on the pages of the
+ *       previous call. A call that would do nothing is mostly preceded by calls that prepare for it, such as an mmap.
+ *   <li>It ends the program with calls that read back the pages that were used.
+ * </ol>
+ *
+ * <p>The generator runs the specification alongside, in {@link #memory}. {@link #add} drops each call that is undefined
+ * at its place, so the other methods can offer calls without checking them first.
  */
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();
@@ -38,7 +46,7 @@ final class ProgramGenerator {
     /** The pages that the end of the program reads back. */
     private final BitSet touched = new BitSet();
     /** Whether pages may have become shared since the last mmap. */
-    private boolean sharing;
+    private boolean mayShare;
 
     private Memory memory;
     /** The pages of the last call, which the next one tends to use. */
@@ -75,19 +83,22 @@ final class ProgramGenerator {
         int wantedSize = calls.size() + count;
         for (int attempt = 0; attempt < ATTEMPTS_PER_CALL * count && calls.size() < wantedSize; attempt++) {
             CallType type = TYPES[dice.weighted(weights)];
-            propose(nextCall().near(type, focus));
+            propose(callGenerator().near(type, focus));
         }
     }
 
-    private CallGenerator nextCall() {
+    private CallGenerator callGenerator() {
         return new CallGenerator(memory, shape, kernel, dice);
     }
 
-    /** Adds a call, mostly after the calls that it needs in order to do something. */
+    /**
+     * Adds a drawn call. A call that must fail is sometimes added with its expected error. A call on unmapped pages is
+     * mostly replaced by an mmap. An access that the VMA forbids is often preceded by a call that allows it.
+     */
     private void propose(Call call) {
-        Call refused = Errors.expecting(memory, call);
-        if (refused.has(Arg.ERROR) && dice.oneIn(4)) {
-            boolean added = add(refused);
+        Call withExpectedError = Errors.expecting(memory, call);
+        if (withExpectedError.has(Arg.ERROR) && dice.oneIn(4)) {
+            boolean added = add(withExpectedError);
             if (added) {
                 return;
             }
@@ -96,17 +107,18 @@ final class ProgramGenerator {
         boolean needsVma = call.type().takes(Arg.VA) && call.type() != CallType.MMAP;
         if (needsVma && !dice.oneIn(8)) {
             if (!vma.mapped()) {
-                add(nextCall().on(CallType.MMAP, call.range()));
+                add(callGenerator().on(CallType.MMAP, call.range()));
                 return;
             }
             if (forbids(vma, call.type()) && dice.oneIn(2)) {
-                CallType permit = vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT;
-                add(on(permit, nextCall().wholeVma(call)));
+                CallType allowingCall = vma.has(Vma.Flag.GUARD) ? CallType.GUARD_REMOVE : CallType.MPROTECT;
+                add(on(allowingCall, callGenerator().wholeVma(call)));
             }
         }
         addWithPrerequisites(call, vma);
     }
 
+    /** Whether a type of call is an access that the VMA does not permit. */
     private static boolean forbids(Vma vma, CallType type) {
         boolean writes = type.takes(Arg.DATA) || type == CallType.STG || type == CallType.GUEST_STG;
         return type.access() && !vma.permits(writes ? Vma.Flag.WRITE : Vma.Flag.READ);
@@ -117,19 +129,20 @@ final class ProgramGenerator {
         switch (call.type()) {
             case UFFD_MOVE -> {
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
-                    addUserfault(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
+                    addUserfaultCall(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
                 }
             }
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON ->
-                addUserfault(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
-            case UFFD_CONTINUE -> addUserfault(call, call.range(), "minor");
+                addUserfaultCall(call, call.range(), call.has(Arg.WP) ? "missing+wp" : "missing");
+            case UFFD_CONTINUE -> addUserfaultCall(call, call.range(), "minor");
             case UFFD_PROTECT, UFFD_SCAN -> addInWpMode(call, vma);
             case NUMA_SCAN -> {
-                // A page on the caller's own node is mostly left alone.
+                // NUMA balancing mostly skips a page on the caller's own node, so the pages move to the other first.
                 add(on(CallType.MIGRATE, accessed(focus)).with(Arg.NODE, 1));
                 add(call);
             }
             case FORK -> {
+                // The child's process number must be free.
                 add(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
                 add(call);
             }
@@ -138,15 +151,17 @@ final class ProgramGenerator {
         }
     }
 
+    /** Adds a call that needs userfaultfd's write-protect mode, and registers its range first if need be. */
     private void addInWpMode(Call call, Vma vma) {
         boolean added = vma.has(Vma.Flag.UFFD_WP) && add(call);
         if (!added) {
-            Range registered = dice.oneIn(3) ? nextCall().wholeVma(call) : call.range();
+            Range registered = dice.oneIn(3) ? callGenerator().wholeVma(call) : call.range();
             add(on(CallType.UFFD_REGISTER, registered).with(Arg.MODE, "wp"));
             add(call);
         }
     }
 
+    /** Adds a call on the first pinned page of its process. Adds nothing if no page is pinned. */
     private void addOnPinnedPage(Call call) {
         for (int va = 0; va < memory.pages(); va++) {
             if (memory.vma(call.mm(), va).has(Vma.Flag.PINNED)) {
@@ -156,16 +171,19 @@ final class ProgramGenerator {
         }
     }
 
-    /** A call that is undefined across VMAs may be defined within its first VMA. */
+    /** Adds a call. If it is undefined, perhaps because it spans VMAs, it is tried again on its first VMA alone. */
     private void addOrShorten(Call call) {
         if (!add(call)) {
-            int restOfVma = nextCall().wholeVma(call).end() - call.va();
+            int restOfVma = callGenerator().wholeVma(call).end() - call.va();
             add(call.with(Arg.LEN, Math.min(call.len(), restOfVma)));
         }
     }
 
-    /** Adds a call of userfaultfd, after those that empty and register the range that it fills. */
-    private void addUserfault(Call call, Range range, String mode) {
+    /**
+     * Adds a userfaultfd call that fills {@code range}. Before it come calls that empty the range and register it in
+     * {@code mode}. After it, the range is mostly unregistered again.
+     */
+    private void addUserfaultCall(Call call, Range range, String mode) {
         if (!supported(call)) {
             return;
         }
@@ -180,14 +198,17 @@ final class ProgramGenerator {
                 add(on(CallType.DONTNEED, range));
             }
         }
-        boolean registered = add(nextCall().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
+        boolean registered = add(callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         add(call);
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
             add(on(CallType.UFFD_UNREGISTER, range));
         }
     }
 
-    /** The program, at whose end every process reads back what it has. */
+    /**
+     * Ends the program, and returns it. Sometimes the last pages used are swapped out. Then each process reads back its
+     * pages, unless the specification does not judge reads, and checks the accounting of mlock or hugetlb.
+     */
     private Program finish() {
         if (memory.unchecked()) {
             touched.clear();
@@ -207,7 +228,10 @@ final class ProgramGenerator {
         return new Program(memory.setup(), calls);
     }
 
-    /** {@code MADV_PAGEOUT} sees only mapped pages, and skips those that are mapped twice. */
+    /**
+     * Adds calls that swap a range out. {@code MADV_PAGEOUT} sees only mapped pages, so a file's pages are mapped
+     * first. It skips shared pages, so a reclaim may follow.
+     */
     private void swapOut(Range range) {
         if (!memory.alive(range.mm()) || memory.hugetlb()) {
             return;
@@ -216,11 +240,12 @@ final class ProgramGenerator {
             add(on(CallType.POPULATE_READ, range));
         }
         add(on(CallType.PAGEOUT, range));
-        if (sharing && range.len() <= ProgramShape.MAX_ACCESS && dice.oneIn(2)) {
+        if (mayShare && range.len() <= ProgramShape.MAX_ACCESS && dice.oneIn(2)) {
             add(on(CallType.RECLAIM, range));
         }
     }
 
+    /** Reads back each stretch of readable pages that the program has used. */
     private void readTouchedPages(int mm) {
         int first = 0;
         while (first < memory.pages()) {
@@ -235,7 +260,7 @@ final class ProgramGenerator {
         }
     }
 
-    /** Reads pages back. Only a guest sees the tags of an untagged VMA. */
+    /** Reads pages back. A KVM guest reads them too, since only it sees the tags of a VMA without {@code PROT_MTE}. */
     private void readBack(Range range) {
         if (shape.guests()) {
             add(on(CallType.GUEST_LDG, range));
@@ -260,7 +285,7 @@ final class ProgramGenerator {
             if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
-            // A wrong tag should show as that, and not as a wrong tag check.
+            // The tag is read first, so that a wrong tag is reported as such, and not as a wrong tag check.
             Call ldg = call.as(CallType.LDG);
             if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
                 calls.add(ldg);
@@ -270,13 +295,14 @@ final class ProgramGenerator {
         return true;
     }
 
+    /** Appends a call that is known to be defined, and updates the fields that describe the program so far. */
     private void append(Call call, Memory after) {
         memory = after;
         calls.add(call);
         if (CallTable.row(call.type()).has(CallRow.Flag.SHARES)) {
-            sharing = true;
+            mayShare = true;
         } else if (call.type() == CallType.MMAP) {
-            sharing = false;
+            mayShare = false;
         }
         if (call.type().takes(Arg.VA)) {
             boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);

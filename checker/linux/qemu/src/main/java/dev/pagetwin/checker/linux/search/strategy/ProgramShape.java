@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The choices that hold for the whole of one random program.
+ * The random choices that hold for the whole of one program of the {@link ProgramGenerator}. Drawing them once makes
+ * programs differ from each other more than independent draws for each call would. In {@code dice.of}, a value that is
+ * listed twice is twice as likely.
  *
- * @param largeRange whether the test range has the size of PMDs
- * @param wide whether mappings at the end of the test range get {@link Arg#WIDE}
+ * @param largeRange whether the addresses that the program uses are enough for PMD mappings
+ * @param wide whether a mapping at the end of those addresses goes on for 4 GiB; see {@link Arg#WIDE}
  * @param mapsFile whether the program maps its file
+ * @param mapWeights how often an mmap is anonymous, shared, private or droppable
  * @param guests whether KVM guests access the pages
  * @param taggedInFour how many mappings in four have {@code PROT_MTE}
  * @param fewValues whether the program stores few different values, so that KSM can merge its pages
@@ -38,7 +41,10 @@ record ProgramShape(
     /** The limit in a large range, where longer accesses would only cost time. */
     private static final int MAX_ACCESS_IF_LARGE = 4;
 
+    /** A program with more pages than this has a {@link #largeRange}. */
     private static final int MAX_SMALL_RANGE = 256;
+
+    /** The weights of file mappings that a program can have; see {@link #drawMapWeights}. */
     private static final int NO_FILES = 0, FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
 
     /** The weight of each value of {@link Arg#MAP}. */
@@ -120,8 +126,8 @@ record ProgramShape(
     }
 
     /**
-     * Draws the weight of each type of call, by its ordinal. The favoured types become common, unless they are slow or
-     * lack a guest.
+     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types become common, except
+     * slow ones, and those of a KVM guest in a program without one.
      */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
         Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, fewValues, wide);

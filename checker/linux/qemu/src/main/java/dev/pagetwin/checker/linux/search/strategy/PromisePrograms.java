@@ -24,7 +24,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the programs of the ABI's promises, each once. Any code may break a promise, so none is left out for a patch.
+ * Runs the fixed test programs of each {@link Promise} once. A promise is a guarantee that the kernel's ABI gives to
+ * user space. Any code may break one, so all promises are tested, whatever the patch changes.
  */
 final class PromisePrograms implements Source {
     private static final int PROMISES_PER_JOB = 7;
@@ -61,14 +62,15 @@ final class PromisePrograms implements Source {
             }
         }
 
+        /** Runs one program of a promise, if this kernel can, and counts its calls and failures for the promise. */
         private static void run(Worker worker, Promise promise, Program written) {
             Capabilities kernel = worker.kernels().features();
             Program program = new Program(written.setup().with(Arg.SWAP, kernel.anySwapDevice()), written.calls());
             Subject base = promise.needsBase() ? worker.base() : null;
-            if (kernel.lacks(program) != null
-                    || program.uses(Arg.RAM)
-                    || promise.needsBase() && base == null
-                    || worker.requested()) {
+            // SlowPaths runs the programs that need a larger guest.
+            boolean needsLargerGuest = program.uses(Arg.RAM);
+            boolean lacksBase = promise.needsBase() && base == null;
+            if (kernel.lacks(program) != null || needsLargerGuest || lacksBase || worker.requested()) {
                 return;
             }
             int earlierFailures = worker.result().failures().size();
@@ -81,7 +83,7 @@ final class PromisePrograms implements Source {
             if (base != null) {
                 compareTaggedCall(worker, outcome, base.runner());
             }
-            // No other source takes the error paths of a refusal, or looks for what they leak.
+            // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
             boolean refused =
                     program.calls().stream().anyMatch(call -> call.type().refusal());
             if (refused
@@ -107,10 +109,13 @@ final class PromisePrograms implements Source {
             }
         }
 
+        /**
+         * Compares a call on a tagged address with the base, the kernel without the patch, and reports any regression.
+         */
         private static void compareTaggedCall(Worker worker, Outcome patched, Runner base) {
             Outcome unpatched = base.run(patched.program());
             boolean differs = Regression.between(unpatched, patched) != null;
-            // A base that refuses the plain address too lacks the call, so the patch has dropped no check of the tag.
+            // If the base also refuses the untagged address, the call is new in the patch, which is no regression.
             boolean newCall = differs && !Regression.allCallsSucceed(base.run(TaggedCalls.untagged(patched.program())));
             if (!newCall) {
                 worker.compare(patched, unpatched);

@@ -33,16 +33,25 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Chooses racing calls for the sources of races, and follows up on their results. Code that only a race reaches retries
- * or backs out, which is where references get lost. So a new path gets a leak check.
+ * The logic that all sources of races share. It has two tasks:
+ *
+ * <ul>
+ *   <li>{@link #partners} chooses the calls to race against a given call, one for each {@link Role}.
+ *   <li>{@link #learn} queues a leak check for each schedule that ran new code. Code that only a race reaches usually
+ *       retries or backs out, which is where references get lost.
+ * </ul>
+ *
+ * <p>A <em>schedule</em> is one race with one timing. A <em>path</em>, a <em>site</em> and a <em>context</em> describe
+ * which part of the patch it ran; see {@link Reach}.
  */
 final class RacePlanner {
     /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
     private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
 
-    /** The guest with two CPUs needs another boot, which a shallow failure should not wait for. */
+    /** The first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot. */
     private static final int JOBS_ON_ONE_CPU = 5;
 
+    /** The calls that remove pages from a process without taking its mmap lock. */
     private static final Set<CallType> WITHOUT_MMAP_LOCK =
             EnumSet.of(CallType.RECLAIM, CallType.PUNCH, CallType.TRUNCATE);
 
@@ -55,12 +64,12 @@ final class RacePlanner {
         ANY
     }
 
-    /** The choices of one source for a role on one path through the patch. */
+    /** The key under which tried partners are counted: each source counts separately for each role and path. */
     private record Choice(Source source, Role role, int path) {}
 
     /**
-     * A {@link Reach#context} on one guest. The guest with two CPUs counts no kmalloc objects, so each needs its own
-     * leak check.
+     * A {@link Reach#context} on the guest with one CPU or with two. The guests have different leak counters, since the
+     * second counts no kmalloc objects, so a context gets a leak check on each.
      */
     private record ContextOnGuest(int context, int cpus) {}
 
@@ -98,6 +107,10 @@ final class RacePlanner {
         return finishedJobs >= JOBS_ON_ONE_CPU && corpus.kernels().features().has(Feature.TWO_CPUS);
     }
 
+    /**
+     * Whether a transition's call is worth racing: it is a real call that is not expected to fail, has no injected
+     * failure, and is not marked as rare.
+     */
     static boolean mayRace(Transition transition) {
         return !transition.idle() && !transition.call().has(Arg.ERROR) && mayRace(transition.move());
     }
@@ -115,7 +128,7 @@ final class RacePlanner {
         List<Move> partners = new ArrayList<>();
         for (Role role : Role.values()) {
             List<Move> moves =
-                    candidates.stream().filter(move -> plays(move, role)).toList();
+                    candidates.stream().filter(move -> hasRole(move, role)).toList();
             List<CallType> types = moves.stream().map(Move::type).toList();
             TryCounts<CallType> tries = triedPartners.computeIfAbsent(
                     new Choice(source, role, transition.reach().path()), absent -> new TryCounts<>());
@@ -126,13 +139,17 @@ final class RacePlanner {
         return partners;
     }
 
-    private List<Move> movesOnSamePages(Move own, State state) {
-        Part samePart = own.part() == Part.WHOLE || own.part() == Part.GIVEN ? Part.HEAD : own.part();
+    /**
+     * Returns, in random order, the moves that may race and that act on pages of the tested move. Most slow ones are
+     * left out.
+     */
+    private List<Move> movesOnSamePages(Move tested, State state) {
+        Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         for (Move move :
                 dice.shuffled(Alphabet.of(corpus.kernels().features(), state).all())) {
             boolean overlaps = move.part() == samePart
-                    || move.part() == Part.WHOLE && !move.type().access();
+                    || (move.part() == Part.WHOLE && !move.type().access());
             if (overlaps && mayRace(move) && (!move.has(CallRow.Flag.SLOW) || dice.oneIn(4))) {
                 moves.add(move);
             }
@@ -140,7 +157,7 @@ final class RacePlanner {
         return moves;
     }
 
-    private boolean plays(Move move, Role role) {
+    private boolean hasRole(Move move, Role role) {
         return switch (role) {
             case CONTENDS_FOR_PAGES -> move.has(CallRow.Flag.CONTENDS);
             case REMOVES_PAGES_WITHOUT_MMAP_LOCK -> WITHOUT_MMAP_LOCK.contains(move.type());
@@ -157,7 +174,7 @@ final class RacePlanner {
         finishedJobs++;
         readNewEntries();
         knownCode.or(corpus.ranByCalls());
-        for (List<Schedule> schedules : byRace(result)) {
+        for (List<Schedule> schedules : groupByRace(result)) {
             for (Schedule schedule : schedules) {
                 boolean newSite = knownSites.addAll(schedule.reach().sites());
                 boolean newCode = schedule.code().addTo(knownCode) || newSite;
@@ -166,14 +183,15 @@ final class RacePlanner {
         }
     }
 
-    /** Counts one schedule for each instruction of the interrupted call, in each race that a job has tried. */
+    /** Estimates how many schedules the races of a job have: one for each instruction of the interrupted call. */
     static long possibleSchedules(JobResult result) {
-        return byRace(result).stream()
+        return groupByRace(result).stream()
                 .mapToLong(schedules -> schedules.get(0).points())
                 .sum();
     }
 
-    private static Collection<List<Schedule>> byRace(JobResult result) {
+    /** Groups the schedules of a job by their state and their types of call. */
+    private static Collection<List<Schedule>> groupByRace(JobResult result) {
         record CallsInState(State state, List<CallType> types) {}
         Map<CallsInState, List<Schedule>> byRace = new LinkedHashMap<>();
         for (Schedule schedule : result.schedules()) {
@@ -196,6 +214,10 @@ final class RacePlanner {
         }
     }
 
+    /**
+     * Queues a leak check of a schedule if it deserves one. A schedule with new code goes to the front of the queue,
+     * and so do the next few with the same context. A schedule that only has a new context goes to the back.
+     */
     private void queueLeakCheck(Schedule schedule, boolean newCode) {
         int context = schedule.reach().context();
         boolean newContext =

@@ -20,7 +20,10 @@ import dev.pagetwin.checker.litmus.syscall.CallType;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs schedules in one state, and adds them to the result of a job. */
+/**
+ * Runs races in one state, and adds their failures, counters and coverage to the result of a job. A <em>schedule</em>
+ * is a {@link Race} with its timing set.
+ */
 record RaceRunner(Worker worker, State state, Dice dice) {
     /** A job of races starts no further schedule after this many steps. */
     static final int JOB_STEPS = 2 * SearchBudget.JOB;
@@ -29,8 +32,9 @@ record RaceRunner(Worker worker, State state, Dice dice) {
     private static final int RECLAIM_MICROSECONDS = 800;
 
     /**
-     * Adapts a call to thread 0 or 1 of a race. The specification orders only accesses of one instruction, so each
-     * thread accesses one granule of its own.
+     * Adapts a call to thread 0 or 1 of a race. The specification can order only accesses that are a single
+     * instruction. So an access is cut to one granule, the 16 bytes that share a tag, and each thread gets another
+     * granule.
      */
     static Call forThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {
@@ -45,7 +49,10 @@ record RaceRunner(Worker worker, State state, Dice dice) {
                 .with(Arg.GRANULE, thread);
     }
 
-    /** Runs a race with one random preemption; on one CPU, sometimes with two. Returns whether it has passed. */
+    /**
+     * Runs a race with its first call interrupted at a random moment. On one CPU, the second call is sometimes
+     * interrupted too. Returns whether the race has passed.
+     */
     boolean runRandomSchedule(Race race) {
         int latency = worker.latency(race.cpus());
         Profile first = worker.profile(race.path(), race.calls().get(0));

@@ -42,19 +42,30 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs long programs with arbitrary ranges and values, from a start state or from a state in which the patch runs. A
- * call that reaches new code is made again as a transition, and so joins the corpus.
+ * Runs long random programs, with arbitrary ranges and values. Half of them continue the state of a transition from the
+ * corpus, and favour its type of call. The others begin in a start state. Each job runs a batch of programs, checks
+ * them for leaks, and compares them with the base, the kernel without the patch.
+ *
+ * <p>If a call of such a program reaches new code, a later job repeats it as a {@link Transition}. That puts it into
+ * the corpus, where the other strategies find it.
  */
 public final class RandomPrograms implements Source {
-    private static final int PROGRAMS = 4, CALLS = 30, FEW_CALLS = 4;
+    private static final int PROGRAMS_PER_JOB = 4;
+    private static final int CALLS_PER_PROGRAM = 30;
+
+    /** How many earlier calls the second attempt of {@link #asTransition} keeps. */
+    private static final int FEW_CALLS = 4;
 
     private final Corpus corpus;
     private final List<StartState> starts;
     private final Dice dice;
     private final CorpusQueue states;
-    private final BitSet executed = new BitSet();
+    private final BitSet knownCode = new BitSet();
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
+
+    /** The calls that wait to be repeated as transitions, each as the state after it. */
     private final Deque<State> promisingCalls = new ArrayDeque<>();
+
     private int batches;
 
     public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
@@ -63,7 +74,7 @@ public final class RandomPrograms implements Source {
         this.dice = dice;
         this.states = CorpusQueue.repeating(
                 corpus,
-                transition -> !transition.move().injected() && transition.from().depth() < CALLS);
+                transition -> !transition.move().injected() && transition.from().depth() < CALLS_PER_PROGRAM);
     }
 
     @Override
@@ -73,18 +84,18 @@ public final class RandomPrograms implements Source {
         }
         List<State> from = new ArrayList<>();
         Set<CallType> favoured = new TreeSet<>();
-        for (Transition transition : states.next(PROGRAMS / 2)) {
+        for (Transition transition : states.next(PROGRAMS_PER_JOB / 2)) {
             from.add(dice.oneIn(2) ? transition.from() : transition.after());
             favoured.add(transition.move().type());
         }
-        while (from.size() < PROGRAMS) {
+        while (from.size() < PROGRAMS_PER_JOB) {
             from.add(new State(dice.of(starts)));
         }
-        // The first use of each swap device looks like a leak, which takes further runs to refute.
+        // All programs get the same swap device: the first use of each looks like a leak, which is costly to refute.
         List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
         from.replaceAll(state -> new State(
                 Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
-        // Once zswap has been on, the kernel reads no large folio from swap for the rest of the batch.
+        // Programs with zswap come last: once it has been on, the kernel reads no large folio from swap.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
         // A batch counts as two jobs, so every other one gets two CPUs.
@@ -95,7 +106,8 @@ public final class RandomPrograms implements Source {
     }
 
     /**
-     * Makes a call of a random program as a transition. Few earlier calls matter, so it first keeps only the last ones.
+     * Returns the job that repeats the last call of a state as a transition. Usually few of the earlier calls matter,
+     * so it is tried after only the last one, then after the last few, and then after all.
      */
     private static Job asTransition(State afterCall) {
         List<Move> earlier = afterCall.before().moves();
@@ -110,6 +122,7 @@ public final class RandomPrograms implements Source {
 
     /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
     record Batch(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
+        /** The state in which a program begins, and the number of calls that build it. */
         private record Start(State state, int calls) {}
 
         @Override
@@ -122,13 +135,13 @@ public final class RandomPrograms implements Source {
                 AddressSpace space = AddressSpace.of(kernel, state);
                 if (space != null) {
                     Program start = space.program();
-                    // No transition has I/O that runs beside the program.
+                    // On two CPUs, I/O runs concurrently with the program, which no transition tests.
                     Call setup = cpus == 1
                             ? start.setup()
                             : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
                     starts.add(new Start(state, start.calls().size()));
                     programs.add(
-                            ProgramGenerator.after(new Program(setup, start.calls()), CALLS, favoured, kernel, dice));
+                            ProgramGenerator.after(new Program(setup, start.calls()), CALLS_PER_PROGRAM, favoured, kernel, dice));
                 }
             }
             List<Outcome> outcomes = LeakCheck.test(worker, programs);
@@ -136,13 +149,17 @@ public final class RandomPrograms implements Source {
                 Outcome outcome = outcomes.get(i);
                 worker.result().statistics().addRandomProgram(outcome);
                 if (outcome.failure() == null) {
-                    addCalls(worker, starts.get(i), outcome);
+                    recordCodeOfCalls(worker, starts.get(i), outcome);
                     compare(worker, outcome);
                 }
             }
         }
 
-        private void addCalls(Worker worker, Start start, Outcome outcome) {
+        /**
+         * Adds each random call to the job's result with the code that it ran; with a patch, only the code in changed
+         * functions.
+         */
+        private void recordCodeOfCalls(Worker worker, Start start, Outcome outcome) {
             State state = start.state;
             for (int call = start.calls + 1; call <= outcome.judged(); call++) {
                 state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
@@ -175,19 +192,23 @@ public final class RandomPrograms implements Source {
         }
     }
 
+    /**
+     * Queues the calls that have run new code, or were the first of their type to run the patch. Those with the most
+     * new code come first.
+     */
     @Override
     public void learn(Job job, JobResult result) {
-        executed.or(corpus.ranByCalls());
+        knownCode.or(corpus.ranByCalls());
         List<JobResult.RandomCall> byNewCode = result.randomCalls().stream()
-                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(executed)))
+                .sorted(Comparator.comparingInt(call -> -call.code().missingIn(knownCode)))
                 .toList();
-        for (int i = 0; i < byNewCode.size() && promisingCalls.size() < PROGRAMS; i++) {
+        for (int i = 0; i < byNewCode.size() && promisingCalls.size() < PROGRAMS_PER_JOB; i++) {
             JobResult.RandomCall call = byNewCode.get(i);
             Move move = call.after().last();
-            boolean hit =
+            boolean ranPatch =
                     !call.code().within(corpus.kernels().patch().changed()).isEmpty();
-            boolean newCode = call.code().addTo(executed);
-            boolean newCallInPatch = hit && typesThatRanPatch.add(move.type());
+            boolean newCode = call.code().addTo(knownCode);
+            boolean newCallInPatch = ranPatch && typesThatRanPatch.add(move.type());
             if (newCode || newCallInPatch) {
                 promisingCalls.add(call.after());
             }

@@ -11,13 +11,19 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Sources that take turns, one job at a time, in proportion to their weights. The turns of each are spread evenly. */
+/**
+ * Combines several sources into one. They take turns, one job at a time, in proportion to their weights. This is smooth
+ * weighted round-robin: weights of 2 and 1 give the order A, B, A, and not A, A, B.
+ */
 final class RoundRobin implements Source {
     private static final class Member {
         final int weight;
         final Source source;
 
-        /** Grows by the weight in each turn. The member with the most credit gets the turn, and pays for it. */
+        /**
+         * Grows by the member's weight in each turn. The member with the most credit gets the turn, and loses the total
+         * weight.
+         */
         int credit;
 
         Member(int weight, Source source) {

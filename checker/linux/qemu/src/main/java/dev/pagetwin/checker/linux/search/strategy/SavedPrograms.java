@@ -29,8 +29,10 @@ public final class SavedPrograms implements Source {
     private int sent;
 
     /**
-     * The files run in a random order, since neighbours in a directory are alike. The {@code redundant} ones are left
-     * out.
+     * Creates the source. The files run in a random order, since neighbours in a directory are alike.
+     *
+     * @param redundant the names of the files to leave out, because others take the same paths through the changed
+     *     functions
      */
     public SavedPrograms(List<KernelInput> counterexamples, Set<String> redundant, Dice dice) {
         this.inputs = dice.shuffled(counterexamples.stream()
@@ -57,7 +59,7 @@ public final class SavedPrograms implements Source {
                     base == null ? null : base.runner(),
                     worker.kernels().features());
             BitSet executed = replayer.runner().coverage();
-            // The code of the boot belongs to no file.
+            // The guest boots before the coverage is cleared, so that no file is credited with the code of the boot.
             replayer.runner().reset(Call.of(CallType.SETUP));
             for (int i = 0; i < inputs.size() && !worker.requested(); i++) {
                 worker.result().coverage().or(executed);

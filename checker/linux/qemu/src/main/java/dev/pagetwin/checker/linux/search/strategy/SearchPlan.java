@@ -15,12 +15,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The table of weights: which sources a search has, and how much each gets. The weight of a {@link Share} divides the
- * budget's steps. Within a share, the weights of a {@link RoundRobin} divide the jobs.
+ * Says which {@link Source}s each kind of search has, and how much of the budget each gets.
  *
- * @param starts the covering start states
+ * <p>There are two levels of weights. The weight of a {@link Share} is its part of the budget's steps. A share may
+ * combine several sources in a {@link RoundRobin}, whose weights divide the share's jobs among them. An empty
+ * {@code RoundRobin} has no jobs.
+ *
+ * @param starts start states that together have every valid pair of values
  * @param seeds transitions that are known to enter a changed function, each as the state after its call
  * @param counterexamples the files to replay
+ * @param dice the random generator, from which each source gets one of its own
  */
 public record SearchPlan(
         Corpus corpus, List<StartState> starts, List<State> seeds, List<KernelInput> counterexamples, Dice dice) {
@@ -29,9 +33,11 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * The sources of {@code check}. Their weights add up to about 100, without two that are mostly idle: the slow
-     * paths, and the chains, which get most of the steps once the kernels differ.
+     * Returns the sources of {@code check}. Two large shares are idle most of the time: the slow paths, and the chains,
+     * which get most of the steps once the two kernels differ. The two shares of paging checks run on top of the
+     * budget. The other weights add up to 100.
      *
+     * @param chosen the strategies to run
      * @param redundant the names of the counterexamples to leave out
      * @param changedFiles the files of the patch, relative to the tree
      */
@@ -49,6 +55,7 @@ public record SearchPlan(
                 .add(2, new BaseComparisons(visits))
                 .add(1, new PlainFolios(visits))
                 .add(1, TransitionLeakChecks.limited(visits));
+        // Without the directed strategy, this source still finds the transitions that other strategies start from.
         Source seedsOnly = new RoundRobin()
                 .add(1, new SeedTransitions(visits, seeds))
                 .addFallback(0, DistantStates.untilPatchRuns(visits, starts));
@@ -82,8 +89,8 @@ public record SearchPlan(
     }
 
     /**
-     * The source of the transitions that a further search is made for. It gets half of the steps until they have all
-     * run.
+     * Returns a share that makes the given transitions. With the shares of a check, it gets half of the steps until all
+     * have run.
      */
     public Share forGiven(List<State> transitions) {
         return new Share(
@@ -91,8 +98,8 @@ public record SearchPlan(
     }
 
     /**
-     * The source of the counterexamples that are about a changed function. It gets half of the steps until they have
-     * all run.
+     * Returns a share that replays the counterexamples about a changed function. With the shares of a check, it gets
+     * half of the steps until all have run.
      */
     public Share forRelated(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));

@@ -9,7 +9,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 
-/** Makes the transitions that are known to enter a changed function, most of them from the base's index. */
+/**
+ * Begins the directed search with the <em>seeds</em>: transitions that are already known to enter a changed function.
+ * Most come from the index of the unpatched kernel.
+ */
 final class SeedTransitions extends VisitSource {
     private final Deque<State> waiting;
 

@@ -43,16 +43,33 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs what needs a larger guest, and costs as much as hundreds of calls. With a patch, a path is taken only if the
- * patch changes one of its files, or if one trial of it runs changed code that nothing else has.
+ * Tests the two features that need a guest with more memory, and where one test costs as much as hundreds of calls:
+ *
+ * <ul>
+ *   <li><em>Hibernation.</em> A program builds a state with MTE tags, hibernates, resumes and reads the pages back.
+ *   <li><em>Gigantic pages.</em> The hugetlb transitions of the corpus are repeated with gigantic pages.
+ * </ul>
+ *
+ * <p>Each of the two is a <em>slow path</em>. A path is tested if it is <em>relevant</em>: the user has asked for it,
+ * there is no patch, or the patch changes one of its source files. Any other path gets one trial job, and only if the
+ * search has used its usual budget and a changed function has still not run. If the trial runs changed code that
+ * nothing else has run, the path becomes relevant.
  */
 public final class SlowPaths implements Source {
     private static final int GIGANTIC_PER_JOB = 8;
+
+    /**
+     * Which allocation fails in the hibernation with an injected failure. It is meant to be that of a buffer for saved
+     * tags.
+     */
     private static final int FAILING_TAG_BUFFER = 8;
 
     private static final Call HIBERNATE = Call.of(CallType.HIBERNATE);
 
-    /** Hibernation saves the tags of page frames, so these dimensions matter, in this order. */
+    /**
+     * The dimensions of a start state that matter to hibernation, which saves the tags of page frames. The most
+     * important is first.
+     */
     private static final List<String> DIMENSIONS =
             List.of("folio", "guest", "place", "backing", "contents", "tags", "sharing", "vma");
 
@@ -72,15 +89,17 @@ public final class SlowPaths implements Source {
 
     private final Corpus corpus;
     private final Capabilities kernel;
-    private final long firstStep;
+    private final long stepsBeforeStart;
     private final Set<Path> relevant = EnumSet.noneOf(Path.class);
-    private final Deque<Path> untried = new ArrayDeque<>();
+    private final Deque<Path> awaitingTrial = new ArrayDeque<>();
     private final Deque<Run> hibernations = new ArrayDeque<>();
-    private final CorpusQueue onHugetlb;
+    private final CorpusQueue hugetlbTransitions;
     private final Set<Path> running = EnumSet.noneOf(Path.class);
-    private BitSet ranBefore = new BitSet();
-    private long abandoned;
-    private boolean resumes = true;
+    private BitSet coverageBeforeLastJob = new BitSet();
+    private long abandonedPrograms;
+
+    /** Becomes false if the kernel does not come back from hibernation. No further hibernation is then tried. */
+    private boolean kernelResumes = true;
 
     /**
      * Plans the slow paths that the kernel has.
@@ -91,25 +110,29 @@ public final class SlowPaths implements Source {
     public SlowPaths(Corpus corpus, Collection<String> files, boolean asked) {
         this.corpus = corpus;
         this.kernel = corpus.kernels().features();
-        this.firstStep = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
-        this.onHugetlb = CorpusQueue.once(
+        this.stepsBeforeStart = asked ? 0 : SearchBudget.BEFORE_SLOW_PATHS;
+        this.hugetlbTransitions = CorpusQueue.once(
                 corpus,
                 transition -> transition.program().uses(Arg.HUGETLB)
                         && !transition.move().injected());
         for (Path path : Path.values()) {
             if (kernel.has(path.feature)) {
-                boolean named = files.stream().anyMatch(path.files.asPredicate());
-                if (asked || named || files.isEmpty()) {
+                boolean patchChangesItsFiles = files.stream().anyMatch(path.files.asPredicate());
+                if (asked || patchChangesItsFiles || files.isEmpty()) {
                     relevant.add(path);
                 } else {
-                    untried.add(path);
+                    awaitingTrial.add(path);
                 }
             }
         }
         planHibernations();
     }
 
-    /** Plans all hibernations. Few will run, so the promise's programs, which have many kinds of page, come first. */
+    /**
+     * Queues all hibernations. Only the first few will run, so the programs of the ABI's promises, which have many
+     * kinds of page, come first. Then comes one for each state with tags, with a leak check after each of the first
+     * three.
+     */
     private void planHibernations() {
         for (Promise promise : Promise.ALL) {
             for (Program program : promise.programs()) {
@@ -118,26 +141,26 @@ public final class SlowPaths implements Source {
                 }
             }
         }
-        Deque<Call> checkedForLeaks = new ArrayDeque<>(List.of(
+        Deque<Call> callsToCheckForLeaks = new ArrayDeque<>(List.of(
                 HIBERNATE.with(Arg.FAIL_NTH, FAILING_TAG_BUFFER), HIBERNATE, HIBERNATE.with(Arg.NO_ROOM, true)));
         StartState manyPages = StartState.parse(kernel.has(Feature.MTHP) ? "folio=contpte" : "default");
         for (StartState state : statesWithTags()) {
             planHibernation(state, HIBERNATE, /* checksLeaks= */ false);
-            if (!checkedForLeaks.isEmpty()) {
-                planHibernation(manyPages, checkedForLeaks.remove(), /* checksLeaks= */ true);
+            if (!callsToCheckForLeaks.isEmpty()) {
+                planHibernation(manyPages, callsToCheckForLeaks.remove(), /* checksLeaks= */ true);
             }
         }
     }
 
     /**
-     * One state for each value of the {@link #DIMENSIONS}. The dimensions take turns, and start with their least usual
-     * values.
+     * Returns one state for each value of the {@link #DIMENSIONS}, if it has tags. The order is the last value of each
+     * dimension, then the last but one, and so on, so the least usual values come first.
      */
     private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();
-        DIMENSIONS.forEach(name -> values.addAll(valuesLike(StartState.DEFAULT.get(name))));
+        DIMENSIONS.forEach(name -> values.addAll(valuesOfSameDimension(StartState.DEFAULT.get(name))));
         values.sort(Comparator.comparingInt(
-                value -> valuesLike(value).size() - valuesLike(value).indexOf(value)));
+                value -> valuesOfSameDimension(value).size() - valuesOfSameDimension(value).indexOf(value)));
         Set<StartState> states = new LinkedHashSet<>();
         for (Dimension.Value value : values) {
             StartState state = corpus.valid().vary(StartState.DEFAULT, List.of(value));
@@ -148,22 +171,22 @@ public final class SlowPaths implements Source {
         return states;
     }
 
-    private static List<Dimension.Value> valuesLike(Dimension.Value value) {
+    private static List<Dimension.Value> valuesOfSameDimension(Dimension.Value value) {
         return Dimension.ALL.get(value.dimension()).values();
     }
 
     private void planHibernation(StartState state, Call call, boolean checksLeaks) {
-        Program program = program(new State(state), setup -> setup.with(Arg.RAM, "large"), List.of(call));
+        Program program = programInLargerGuest(new State(state), setup -> setup.with(Arg.RAM, "large"), List.of(call));
         if (program != null) {
             hibernations.add(new Run(Path.HIBERNATION, List.of(program), checksLeaks));
         }
     }
 
     /** Makes transitions on hugetlb again, with pages of contiguous PMDs. Returns null if none is waiting. */
-    private @Nullable Run gigantic() {
+    private @Nullable Run nextGiganticJob() {
         List<Program> programs = new ArrayList<>();
         while (programs.size() < GIGANTIC_PER_JOB) {
-            Transition transition = onHugetlb.poll();
+            Transition transition = hugetlbTransitions.poll();
             if (transition == null) {
                 break;
             }
@@ -180,14 +203,14 @@ public final class SlowPaths implements Source {
         if (singlePage == null) {
             return null;
         }
-        return program(
+        return programInLargerGuest(
                 new State(singlePage, state.moves()),
                 setup -> setup.with(Arg.RAM, "gigantic").with(Arg.HUGETLB, Arg.HUGETLB.max()),
                 List.of());
     }
 
     /** The calls of a state, {@code more} calls and the read-back, in a larger guest. Null if they cannot be made. */
-    private @Nullable Program program(State state, Function<Call, Call> resize, List<Call> more) {
+    private @Nullable Program programInLargerGuest(State state, Function<Call, Call> resize, List<Call> more) {
         AddressSpace small = AddressSpace.of(kernel, state);
         AddressSpace large = small == null
                 ? null
@@ -197,29 +220,29 @@ public final class SlowPaths implements Source {
         return large == null ? null : large.program(large.readBack());
     }
 
-    /** A path has one job at a time, so that it needs only one guest. */
+    /** Returns the next job. Each path has one job at a time, so that it needs only one guest. */
     @Override
     public @Nullable Job next() {
         long spent = corpus.total().steps();
-        if (spent < firstStep) {
+        if (spent < stepsBeforeStart) {
             return null;
         }
         // The search has gone on beyond its usual budget, and a changed function has still not run.
         boolean triesOtherPath =
                 spent > SearchBudget.FOR_PATCH.steps() && corpus.maxUsefulDistance() == Corpus.Distance.FAR;
-        List<Path> due = new ArrayList<>();
-        if (triesOtherPath && !untried.isEmpty()) {
-            due.add(untried.remove());
+        List<Path> candidates = new ArrayList<>();
+        if (triesOtherPath && !awaitingTrial.isEmpty()) {
+            candidates.add(awaitingTrial.remove());
         }
         for (Path path : relevant) {
             if (!running.contains(path)) {
-                due.add(path);
+                candidates.add(path);
             }
         }
-        for (Path path : due) {
-            Run job = path == Path.HIBERNATION ? hibernations.poll() : gigantic();
+        for (Path path : candidates) {
+            Run job = path == Path.HIBERNATION ? hibernations.poll() : nextGiganticJob();
             if (job != null) {
-                ranBefore = (BitSet) corpus.total().coverage().clone();
+                coverageBeforeLastJob = (BitSet) corpus.total().coverage().clone();
                 running.add(path);
                 return job;
             }
@@ -235,19 +258,23 @@ public final class SlowPaths implements Source {
             for (int i = 0; i < programs.size() && !worker.requested(); i++) {
                 Program program = programs.get(i);
                 List<Outcome> outcomes =
-                        checksLeaks ? LeakCheck.test(worker, List.of(program)) : List.of(once(worker, program));
-                outcomes.forEach(outcome -> finish(worker, outcome));
+                        checksLeaks ? LeakCheck.test(worker, List.of(program)) : List.of(runWithoutLeakCheck(worker, program));
+                outcomes.forEach(outcome -> compareAndCount(worker, outcome));
             }
         }
 
-        private void finish(Worker worker, Outcome ours) {
+        /**
+         * Compares an outcome with the base, and counts it. A hibernation from which the kernel has resumed counts as a
+         * kept promise.
+         */
+        private void compareAndCount(Worker worker, Outcome ours) {
             worker.compare(ours);
-            Trace.Completion done =
+            Trace.Completion hibernation =
                     ours.trace().completion(ours.program().calls().indexOf(HIBERNATE) + 1);
             boolean resumed = ours.program().calls().contains(HIBERNATE)
                     && ours.failure() == null
-                    && done != null
-                    && done.seen().result() == 0;
+                    && hibernation != null
+                    && hibernation.seen().result() == 0;
             if (ours.abandoned() == null) {
                 worker.count(Counter.SLOW_PROGRAMS, 1);
                 worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
@@ -260,7 +287,7 @@ public final class SlowPaths implements Source {
             }
         }
 
-        private static Outcome once(Worker worker, Program program) {
+        private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
             Outcome outcome = worker.runWhole(program);
             worker.report(List.of(), outcome, null);
             return outcome;
@@ -271,16 +298,16 @@ public final class SlowPaths implements Source {
     public void learn(Job job, JobResult result) {
         Run run = (Run) job;
         Code changed = corpus.kernels().patch().changed();
-        abandoned += run.programs.size() - result.statistics().get(Counter.SLOW_PROGRAMS);
-        if (Code.of(result.coverage()).within(changed).missingIn(ranBefore) > 0) {
+        abandonedPrograms += run.programs.size() - result.statistics().get(Counter.SLOW_PROGRAMS);
+        boolean ranNewChangedCode = Code.of(result.coverage()).within(changed).missingIn(coverageBeforeLastJob) > 0;
+        if (ranNewChangedCode) {
             relevant.add(run.path);
         }
         running.remove(run.path);
-        if (run.path == Path.HIBERNATION
-                && !run.checksLeaks
-                && result.failures().isEmpty()
-                && corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text()) == 0) {
-            resumes = false;
+        boolean wasPlainHibernation = run.path == Path.HIBERNATION && !run.checksLeaks;
+        long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text());
+        if (wasPlainHibernation && result.failures().isEmpty() && resumesSoFar == 0) {
+            kernelResumes = false;
             relevant.remove(run.path);
         }
     }
@@ -289,14 +316,14 @@ public final class SlowPaths implements Source {
     public Map<String, Long> leftOut() {
         return new TreeMap<>(Map.of(
                 "slow programs that ended early",
-                abandoned,
-                "hibernations" + (resumes ? reason(Path.HIBERNATION) : ", since the kernel did not resume"),
+                abandonedPrograms,
+                "hibernations" + (kernelResumes ? whyLeftOut(Path.HIBERNATION) : ", since the kernel did not resume"),
                 (long) hibernations.size(),
-                "transitions with " + Feature.GIGANTIC + reason(Path.GIGANTIC),
-                kernel.has(Feature.GIGANTIC) ? onHugetlb.waiting() : 0));
+                "transitions with " + Feature.GIGANTIC + whyLeftOut(Path.GIGANTIC),
+                kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waiting() : 0));
     }
 
-    private String reason(Path path) {
+    private String whyLeftOut(Path path) {
         return relevant.contains(path) ? "" : ", since the patch is elsewhere";
     }
 }

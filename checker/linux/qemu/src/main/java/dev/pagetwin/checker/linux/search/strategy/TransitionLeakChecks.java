@@ -8,9 +8,13 @@ import dev.pagetwin.checker.linux.search.Source;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Checks each transition of the corpus for leaks. */
+/** Runs a {@link LeakCheck} for each transition of the corpus that has no injected failure. */
 final class TransitionLeakChecks implements Source {
     private static final int TRANSITIONS_PER_JOB = 12;
+
+    /**
+     * A limited source spends one step of the budget for this many that the visits of the directed search have spent.
+     */
     private static final int VISIT_STEPS_PER_STEP = 5;
 
     private final VisitPlanner planner;
@@ -41,7 +45,7 @@ final class TransitionLeakChecks implements Source {
         if (limited && spent * VISIT_STEPS_PER_STEP > planner.spent()) {
             return null;
         }
-        // The first use of each swap device looks like a leak, which takes further runs to refute.
+        // A batch uses one swap device: the first use of each looks like a leak, which is costly to refute.
         return LeakCheck.of(
                 queue.nextAlike(TRANSITIONS_PER_JOB, "swap"),
                 planner.corpus().kernels().features());

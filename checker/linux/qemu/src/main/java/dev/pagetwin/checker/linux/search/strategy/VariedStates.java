@@ -11,11 +11,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Repeats transitions of the corpus with one dimension of their start state changed. */
+/**
+ * The part of the directed search that makes small changes to start states. It repeats transitions of the corpus with
+ * one dimension of their start state changed; see {@link VisitPlanner#variations}.
+ */
 final class VariedStates extends VisitSource {
     private static final int TRANSITIONS_PER_JOB = 2;
 
-    /** A type of call on one path through the patch. Each should meet every value. */
+    /**
+     * A type of call on one {@link dev.pagetwin.checker.linux.search.Reach#path path} through the patch. Each should be
+     * tried with every value.
+     */
     private record CallOnPath(CallType type, int path) {}
 
     private final CorpusQueue queue;
@@ -23,11 +29,11 @@ final class VariedStates extends VisitSource {
 
     VariedStates(VisitPlanner planner) {
         super(planner);
-        // A patch that only injected failures reach needs other states too.
+        // Transitions with an injected failure are varied too, as long as only they have run the patch.
         this.queue = CorpusQueue.repeating(
                 planner.corpus(),
                 transition -> transition.plain()
-                        || transition.ranPatch() && !planner.corpus().hit());
+                        || (transition.ranPatch() && !planner.corpus().hit()));
     }
 
     @Override

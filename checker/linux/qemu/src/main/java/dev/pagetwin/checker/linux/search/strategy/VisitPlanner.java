@@ -25,7 +25,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Chooses calls and states for the sources of the directed search, and remembers what all of them have tried. */
+/**
+ * Chooses moves and states for the sources of the directed search, the {@link VisitSource}s. They share one planner,
+ * which remembers what all of them have tried, so that they do not repeat each other.
+ *
+ * <p>A {@link Plan} is a state with the moves to make in it. A <em>value</em> is one property of a start state, such as
+ * {@code folio=pmd}. A transition's <em>path</em> is the part of the patch that its call ran. The planner aims to try
+ * each move with each value, while the call still runs the patch.
+ */
 final class VisitPlanner {
     /** A slow call costs about as much as this many others, so it is offered that much less often. */
     private static final int SLOWDOWN = 16;
@@ -77,10 +84,14 @@ final class VisitPlanner {
                 .distinct()
                 .filter(move -> !corpus.made(state, move))
                 .toList();
-        return new Plan(state, newMoves, checks(wanted));
+        return new Plan(state, newMoves, adjustChecks(wanted));
     }
 
-    private Checks checks(Checks wanted) {
+    /**
+     * Returns the checks to use in place of the wanted ones. An index needs only the cheapest checks. Without a patch,
+     * each call gets a read-back.
+     */
+    private Checks adjustChecks(Checks wanted) {
         if (corpus.indexing()) {
             return Checks.DIRECTED;
         }
@@ -88,13 +99,13 @@ final class VisitPlanner {
             return Checks.READ_BACK;
         }
         // A patch that no call runs may have changed the data that all calls work on.
-        boolean unreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.hit();
-        return unreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
+        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.hit();
+        return patchIsUnreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
     }
 
     /**
-     * Plans a transition's call in another state, at times by the other process, and a few more calls that may reach
-     * the patch.
+     * Plans a transition's move in another state. Sometimes the other process makes the move too. A few further moves
+     * that may reach the patch are added.
      */
     Plan repeatIn(State state, Transition transition) {
         List<Move> moves = new ArrayList<>();
@@ -108,8 +119,13 @@ final class VisitPlanner {
     }
 
     /**
-     * Plans a transition's call in a simpler state, on a kind of folio that is new to the call, and with each of the
-     * {@code count} least tried values.
+     * Plans a transition's move in states near its own:
+     *
+     * <ul>
+     *   <li>a simpler state;
+     *   <li>a state with a backing or folio size that this type of call has not had yet;
+     *   <li>one state for each of the {@code count} values that {@code tries} has seen least.
+     * </ul>
      */
     List<Plan> variations(Transition transition, TryCounts<Value> tries, int count) {
         StartState start = transition.from().start();
@@ -145,7 +161,10 @@ final class VisitPlanner {
         return null;
     }
 
-    /** Drops some values and earlier calls. What a path does not need may hide a bug on it, and costs time. */
+    /**
+     * Returns a transition's state with more default values, and without about a third of its earlier moves. What the
+     * path does not need costs time, and may mask a bug.
+     */
     private State simplerState(Transition transition) {
         State plainer = stateTowards(transition, StartState.DEFAULT);
         return new State(
@@ -154,20 +173,20 @@ final class VisitPlanner {
     }
 
     /**
-     * Gives a transition's state the values of {@code target}, except those with which its path through the patch is
-     * seldom taken.
+     * Returns a transition's state with many values of {@code target}. Each value is adopted with the estimated chance
+     * that the call keeps its path, and only if the state stays valid. The other dimensions keep their values.
      */
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
-        List<Value> adopted = dice.shuffled(target.values());
-        adopted.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(transition, value));
-        List<Value> fixed = new ArrayList<>(start.values());
-        fixed.removeIf(value -> adopted.contains(target.values().get(value.dimension())));
-        for (Value value : adopted) {
-            fixed.add(value);
-            StartState varied = corpus.valid().vary(start, fixed);
+        List<Value> adoptedValues = dice.shuffled(target.values());
+        adoptedValues.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(transition, value));
+        List<Value> keptValues = new ArrayList<>(start.values());
+        keptValues.removeIf(value -> adoptedValues.contains(target.values().get(value.dimension())));
+        for (Value value : adoptedValues) {
+            keptValues.add(value);
+            StartState varied = corpus.valid().vary(start, keptValues);
             if (varied == null) {
-                fixed.remove(value);
+                keptValues.remove(value);
             } else {
                 start = varied;
             }
@@ -185,14 +204,15 @@ final class VisitPlanner {
     }
 
     /**
-     * Chooses the wanted moves that were planned least with the values of a state, so that each call meets each value.
+     * Chooses up to {@code count} wanted moves that were planned least often with the values of a state, and counts
+     * them as tried.
      */
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates =
                 offer(alphabet(state).all().stream().filter(wanted).toList());
         List<Move> chosen = candidates.stream()
-                .map(move -> new Rated(move, novelty(move, state.start())))
+                .map(move -> new Rated(move, noveltyOf(move, state.start())))
                 .sorted(Comparator.comparingDouble(Rated::novelty).reversed())
                 .map(Rated::move)
                 .filter(move -> !corpus.made(state, move))
@@ -207,7 +227,11 @@ final class VisitPlanner {
         return chosen;
     }
 
-    private double novelty(Move move, StartState start) {
+    /**
+     * Rates how new a move is in a start state. Each value adds 1 if the move was never planned with it, 1/2 if once,
+     * and so on.
+     */
+    private double noveltyOf(Move move, StartState start) {
         int[] tries = triesOf(move);
         double novelty = 0;
         for (Value value : start.values()) {

@@ -11,7 +11,10 @@ import dev.pagetwin.checker.linux.search.state.Dice;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A source whose jobs make single calls in saved states. A subclass says which calls, and in which states. */
+/**
+ * The base class of the sources of the directed search. Their jobs are {@link Visit}s, which build a state, take a
+ * snapshot, and make single calls from there. A subclass says which calls to make in which states.
+ */
 abstract class VisitSource implements Source {
     /** How many states a job visits. */
     static final int STATES_PER_JOB = 6;

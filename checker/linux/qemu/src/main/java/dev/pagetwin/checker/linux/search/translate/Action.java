@@ -20,18 +20,27 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The steps that a kernel takes for one system call, page fault or pass of reclaim. User space can start an action, but
- * cannot suspend it.
+ * The steps of the specification that a kernel takes for one system call, page fault or pass of reclaim. A
+ * counterexample lists single steps, but user space can only start a whole action, and cannot suspend it. So the
+ * {@link Translator} first groups the steps into actions. A counterexample in which two actions interleave cannot be
+ * translated.
  *
  * @param number the number of its first step, from 1
+ * @param ops the steps
+ * @param before the specification's state before the steps
  * @param after the state after its steps; a counterexample may end in the middle of its last action
  */
 record Action(int number, List<Op> ops, Machine before, Machine after) {
-    /** Groups steps into actions. A read in the middle of an action follows it. */
+    /**
+     * Groups steps into actions. A step begins a new action if nothing is in progress before it. A step that only
+     * observes, in the middle of an action, becomes an action of its own after that one.
+     *
+     * @throws Untranslatable if user space cannot cause a step, or two actions interleave
+     */
     static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
         List<Action> actions = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
-        int open = 0;
+        int unfinishedIndex = 0;
         for (int i = 0; i < ops.size(); i++) {
             Op op = ops.get(i);
             var outcome = op.apply(machine);
@@ -40,13 +49,13 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
                 throw step.impossible(KnownOperations.whySkipped(Ops.kindOf(op)));
             }
             step.requireCausable(outcome.result());
-            if (idle(machine)) {
-                open = actions.size();
+            if (isAtRest(machine)) {
+                unfinishedIndex = actions.size();
                 actions.add(step);
             } else if (Ops.kindOf(op).actor() == Actor.OBSERVATION) {
                 actions.add(step);
             } else {
-                actions.set(open, actions.get(open).followedBy(step));
+                actions.set(unfinishedIndex, actions.get(unfinishedIndex).followedBy(step));
             }
             machine = step.after;
         }
@@ -68,7 +77,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
     }
 
     boolean finished() {
-        return idle(after);
+        return isAtRest(after);
     }
 
     String text() {
@@ -95,6 +104,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return new Action(number, Stream.concat(ops.stream(), step.ops.stream()).toList(), before, step.after);
     }
 
+    /** Returns the process of the first step, or null if the step names none. */
     private @Nullable MmId mm() {
         for (OpKind.Arg arg : Ops.kindOf(first()).args()) {
             if (arg.name().equals("mm") && arg.of(first()) instanceof MmId mm) {
@@ -104,6 +114,10 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return null;
     }
 
+    /**
+     * Checks that a program in the guest can cause this action's first step, with the result that it has in the
+     * specification.
+     */
     private void requireCausable(Result result) throws Untranslatable {
         OpKind kind = Ops.kindOf(first());
         String reason = ActionSteps.whyImpossible(kind);
@@ -123,18 +137,20 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         }
     }
 
+    /** Whether an argument of the first step makes something fail inside the kernel. */
     private boolean injectsFailure(OpKind.Arg arg) {
         Object value = arg.of(first());
         if (value == null) {
             // A missing frame or slot is a failed allocation. A missing address is only an optional argument.
             return arg.type() != Va.class;
         }
-        return value instanceof Op.Alloc alloc && alloc.injects()
-                || value.equals(true) && Set.of("busy", "races").contains(arg.name());
+        boolean failsAllocation = value instanceof Op.Alloc alloc && alloc.injects();
+        boolean losesRace = value.equals(true) && Set.of("busy", "races").contains(arg.name());
+        return failsAllocation || losesRace;
     }
 
     /** Returns whether no call, swapoff, writeback or folio lock is in progress. */
-    private static boolean idle(Machine machine) {
+    private static boolean isAtRest(Machine machine) {
         return !machine.swapoffRunning()
                 && !machine.mms().any(mm -> mm.call() != null)
                 && !machine.folios()

@@ -47,8 +47,11 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The operations that continue an {@link Action}, and those that a guest cannot cause. Any other is an action of one
- * step. {@link DirectCalls} and {@link Triggers} have the calls that start the actions.
+ * Two tables about the operations of the specification, for grouping a counterexample's steps into {@link Action}s. The
+ * first says which later steps can continue the action that an operation starts. The second lists the operations that
+ * no program in the guest can cause, with the reason. Any other operation is an action of one step.
+ *
+ * <p>{@link DirectCalls} and {@link Triggers} have the system calls that start each action.
  */
 final class ActionSteps {
     /** For each operation that starts an action of several steps, the steps by which the kernel may continue it. */

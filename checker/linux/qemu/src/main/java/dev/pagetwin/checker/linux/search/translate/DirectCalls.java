@@ -29,23 +29,31 @@ import dev.pagetwin.spec.state.Va;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Translates the steps that are a single system call or memory access. */
+/**
+ * Translates the steps of the specification that correspond directly to a system call or a memory access, and appends
+ * those calls to a {@link Script}. {@link Triggers} handles the other steps.
+ *
+ * <p>The <em>model</em> is the specification's small machine. Each of its pages stands for {@link Script#scale} real
+ * pages, and each of its granules, the units that have one tag, for an equal share of a real page.
+ *
+ * @param bounds the sizes of the model
+ */
 record DirectCalls(Script script, Bounds bounds) {
     /** Adds the calls for a step; false if it is not of this kind. */
     boolean add(Op op) throws Untranslatable {
         if (op instanceof Mremap remap) {
-            remap(remap);
+            addMremap(remap);
             return true;
         }
         Call call = fromTable(op);
         if (call == null) {
-            call = access(op);
+            call = forAccess(op);
         }
         if (call == null) {
-            call = fault(op);
+            call = forPageFault(op);
         }
         if (call == null) {
-            call = other(op);
+            call = forOtherStep(op);
         }
         if (call != null) {
             script.add(call);
@@ -53,7 +61,9 @@ record DirectCalls(Script script, Bounds bounds) {
         return call != null;
     }
 
-    /** The call of the table, with the model's pages and granules scaled to real ones. */
+    /**
+     * Returns the call that {@link OpCalls} has for a step, with its pages and granules scaled to real ones; or null.
+     */
     private @Nullable Call fromTable(Op op) {
         Call call = OpCalls.of(op);
         if (call == null) {
@@ -62,67 +72,69 @@ record DirectCalls(Script script, Bounds bounds) {
         for (Arg pages : List.of(Arg.VA, Arg.LEN, Arg.OFF)) {
             call = call.with(pages, call.get(pages) * script.scale);
         }
-        return op instanceof Store ? granules(call, 0, bounds.granules()) : granule(call, call.get(Arg.GRANULE));
+        return op instanceof Store ? onGranules(call, 0, bounds.granules()) : onGranule(call, call.get(Arg.GRANULE));
     }
 
-    private @Nullable Call access(Op op) {
+    private @Nullable Call forAccess(Op op) {
         int granuleCount = bounds.granules();
         if (op instanceof TagRange step) {
-            return granules(
-                            page(CallType.STG, step.mm(), step.va()),
+            return onGranules(
+                            onPage(CallType.STG, step.mm(), step.va()),
                             step.granules().first(granuleCount),
                             step.granules().end(granuleCount))
                     .with(Arg.TAG, step.tag());
         } else if (op instanceof Age.Touch step) {
-            return page(CallType.LOAD, step.mm(), step.va());
+            return onPage(CallType.LOAD, step.mm(), step.va());
         }
         return null;
     }
 
-    private @Nullable Call fault(Op op) {
+    /** Returns an access that causes the page fault of a step, or null if the step is no such fault. */
+    private @Nullable Call forPageFault(Op op) {
         if (op instanceof ZeroPage.Fault fault) {
-            return page(CallType.READ, fault.mm(), fault.va());
+            return onPage(CallType.READ, fault.mm(), fault.va());
         } else if (op instanceof SwapIn.Lookup fault) {
-            return page(CallType.READ, fault.mm(), fault.va());
+            return onPage(CallType.READ, fault.mm(), fault.va());
         } else if (op instanceof Shmem.Lookup fault) {
-            return page(CallType.READ, fault.mm(), fault.va());
+            return onPage(CallType.READ, fault.mm(), fault.va());
         } else if (op instanceof Shmem.Fault fault) {
-            return page(fault.write() ? CallType.POPULATE_WRITE : CallType.READ, fault.mm(), fault.va());
+            return onPage(fault.write() ? CallType.POPULATE_WRITE : CallType.READ, fault.mm(), fault.va());
         } else if (op instanceof Cow.Reuse fault) {
-            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof Cow.Copy fault) {
-            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof ZeroPage.Cow fault) {
-            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof LargeReuse fault) {
-            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         } else if (op instanceof Pmd.Reuse fault) {
-            return page(CallType.POPULATE_WRITE, fault.mm(), fault.va());
+            return onPage(CallType.POPULATE_WRITE, fault.mm(), fault.va());
         }
         return null;
     }
 
-    private @Nullable Call other(Op op) {
+    private @Nullable Call forOtherStep(Op op) {
         if (op instanceof Madvise step) {
             // In the model MADV_PAGEOUT is only a hint; reclaim has its own steps.
             return script.on(CallType.COLD, step.mm(), step.va(), step.len());
         } else if (op instanceof Willneed step) {
-            return page(CallType.WILLNEED, step.mm(), step.va());
+            return onPage(CallType.WILLNEED, step.mm(), step.va());
         } else if (op instanceof Pin step) {
-            return page(CallType.PIN, step.mm(), step.va());
+            return onPage(CallType.PIN, step.mm(), step.va());
         } else if (op instanceof Unpin step) {
-            return page(CallType.UNPIN, step.mm(), step.va());
+            return onPage(CallType.UNPIN, step.mm(), step.va());
         } else if (op instanceof Punch step) {
-            return file(CallType.PUNCH, step.off());
+            return onFilePage(CallType.PUNCH, step.off());
         } else if (op instanceof Shmem.Add step) {
-            return file(CallType.FILE_WRITE, step.off());
+            return onFilePage(CallType.FILE_WRITE, step.off());
         } else if (op instanceof Swapoff) {
             return script.global(CallType.SWAPOFF);
         }
         return null;
     }
 
-    private void remap(Mremap step) throws Untranslatable {
+    /** Adds the calls for an mremap: an munmap of the tail if it shrinks, and an mremap if it moves or grows. */
+    private void addMremap(Mremap step) throws Untranslatable {
         int kept = Math.min(step.len(), step.size());
         if (kept < step.len()) {
             script.add(script.on(CallType.MUNMAP, step.mm(), Va.of(step.va().index() + kept), step.len() - kept));
@@ -135,20 +147,20 @@ record DirectCalls(Script script, Bounds bounds) {
         }
     }
 
-    private Call page(CallType type, MmId mm, Va va) {
+    private Call onPage(CallType type, MmId mm, Va va) {
         return script.on(type, mm, va, 1);
     }
 
-    private Call file(CallType type, Offset offset) {
+    private Call onFilePage(CallType type, Offset offset) {
         return script.global(type).with(Arg.OFF, offset.index() * script.scale).with(Arg.LEN, script.scale);
     }
 
-    private Call granule(Call call, int granule) {
-        return granules(call, granule, granule + 1);
+    private Call onGranule(Call call, int granule) {
+        return onGranules(call, granule, granule + 1);
     }
 
     /** Restricts a call to some granules of the model, each of which is an equal share of the real page. */
-    private Call granules(Call call, int first, int end) {
+    private Call onGranules(Call call, int first, int end) {
         int from = first * Content.GRANULES / bounds.granules();
         return call.with(Arg.GRANULE, from).with(Arg.GRANULES, end * Content.GRANULES / bounds.granules() - from);
     }

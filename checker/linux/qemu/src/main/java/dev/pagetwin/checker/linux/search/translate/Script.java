@@ -18,11 +18,15 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * A program under construction. One page of the model is {@code scale} real pages, because the model's large folios,
- * contpte blocks and PMD mappings may have as few as two pages.
+ * The program of system calls that the {@link Translator} is building, with the evidence to look for when it runs.
+ *
+ * <p>The <em>model</em> is the specification's small machine, whose large folios, contpte blocks and PMD mappings may
+ * have as few as two pages. So one page of the model stands for {@link #scale} real pages.
  */
 final class Script {
     final int scale;
+
+    /** What the page tables must show if the kernel has really taken the steps that the program provokes. */
     final List<StepEffect> evidence = new ArrayList<>();
 
     /** Where the program differs from the counterexample. */
@@ -78,7 +82,7 @@ final class Script {
         memory = after;
     }
 
-    /** Expects evidence at the first page of the last call. */
+    /** Records that the first page of the last call must then show an effect of an action. */
     void expect(Action action, StepEffect.Kind kind) {
         evidence.add(new StepEffect(
                 action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
@@ -97,21 +101,26 @@ final class Script {
         add(global(CallType.RECLAIM).with(Arg.LEN, memory.pages()));
     }
 
-    /** Reads everything, and again after a swap-out: a lost dirty bit or page flag shows only then. */
+    /**
+     * Appends calls that read all pages, swap them out and read them again. A lost dirty bit or page flag shows only
+     * then.
+     *
+     * @param canReclaim whether the kernel has the memory cgroups that {@link #reclaimAll} needs
+     */
     void finish(boolean canReclaim) throws Untranslatable {
-        everywhere(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
-        everywhere(Call.of(CallType.READ), vma -> true);
-        everywhere(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
+        addOnMappedRanges(Call.of(CallType.MPROTECT).with(Arg.PROT, "ro"), vma -> !vma.has(Vma.Flag.READ));
+        addOnMappedRanges(Call.of(CallType.READ), vma -> true);
+        addOnMappedRanges(Call.of(CallType.PAGEOUT), vma -> !vma.has(Vma.Flag.LOCKED));
         boolean mayShare = processes().size() > 1;
         boolean staysInSwapCache = asynchronous() && !processes().isEmpty();
         if (canReclaim && (mayShare || staysInSwapCache)) {
             reclaimAll();
         }
-        everywhere(Call.of(CallType.READ), vma -> true);
+        addOnMappedRanges(Call.of(CallType.READ), vma -> true);
     }
 
     /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
-    private void everywhere(Call call, Predicate<Vma> test) throws Untranslatable {
+    private void addOnMappedRanges(Call call, Predicate<Vma> test) throws Untranslatable {
         for (int mm : processes()) {
             for (Range range :
                     ranges(mm, memory.pages(), va -> memory.vma(mm, va).mapped() && test.test(memory.vma(mm, va)))) {

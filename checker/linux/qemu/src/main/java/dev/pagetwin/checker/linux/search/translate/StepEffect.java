@@ -4,17 +4,21 @@ import dev.pagetwin.checker.linux.oracle.PageTables;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The PTE state which shows that a triggered step happened. A kernel is free not to take the step, so missing evidence
- * is no bug.
+ * The evidence that the kernel has taken a step that a program tried to provoke: a state of one page-table descriptor.
+ * A kernel is free not to take the step, so missing evidence makes the replay a SKIP, and is no bug.
  *
- * @param call the call after which it shows, from 1
+ * @param step names the step in messages
+ * @param call the number of the call after which the evidence must show, counted from 1
+ * @param page the page whose descriptor is examined
  */
 record StepEffect(String step, Kind kind, int call, int page) {
     /** The type bits of a descriptor. They are not zero in a present PTE, even with {@code PROT_NONE}. */
-    private static final long TYPE = 3;
+    private static final long TYPE_MASK = 3;
 
-    private static final long BLOCK = 1;
-    private static final long FRAME = (1L << 48) - (1 << 12);
+    private static final long TYPE_BLOCK = 1;
+
+    /** The bits of the physical address in a descriptor: 12 to 47. */
+    private static final long FRAME_MASK = (1L << 48) - (1 << 12);
 
     enum Kind {
         RECLAIMED("reclaimed"),
@@ -36,10 +40,10 @@ record StepEffect(String step, Kind kind, int call, int page) {
             return false;
         }
         return switch (kind) {
-            case RECLAIMED -> (after[page] & TYPE) == 0;
-            case MIGRATED -> before != null && ((before[page] ^ after[page]) & FRAME) != 0;
+            case RECLAIMED -> (after[page] & TYPE_MASK) == 0;
+            case MIGRATED -> before != null && ((before[page] ^ after[page]) & FRAME_MASK) != 0;
             case CONTPTE -> PageTables.contiguous(after[page]);
-            case PMD -> (after[page] & TYPE) == BLOCK;
+            case PMD -> (after[page] & TYPE_MASK) == TYPE_BLOCK;
         };
     }
 

@@ -20,9 +20,20 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays a step-level counterexample on a real kernel. Only the system-call-level oracles can make it fail. */
+/**
+ * Replays a counterexample that consists of steps of the specification on a real kernel.
+ *
+ * <ol>
+ *   <li>The {@link Translator} turns the steps into a program of system calls.
+ *   <li>The program runs, and is judged like any other program. Only those checks can make the replay fail.
+ *   <li>If it passes, the page tables must show that the kernel has really taken the steps; see {@link StepEffect}.
+ *       Otherwise the result is a SKIP.
+ * </ol>
+ */
 public final class StepReplay {
+    /** The pages with which {@link #crowded} fills the swap device. */
     private static final int FILLER_PAGES = 3;
+
     private static final String TAG_LEAK = "NoLeakedTagStorage";
 
     /** The leak check is slow, so it runs only for counterexamples that break one of these properties. */

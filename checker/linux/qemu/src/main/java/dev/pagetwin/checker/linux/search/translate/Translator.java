@@ -18,12 +18,26 @@ import dev.pagetwin.spec.op.large.Split;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns the steps of a counterexample into the system calls that cause them. */
+/**
+ * Turns a counterexample that consists of steps of the specification into a program of system calls that causes those
+ * steps on a real kernel.
+ *
+ * <ol>
+ *   <li>The steps are grouped into {@link Action}s, each of which user space can start.
+ *   <li>A scale is chosen: how many real pages stand for one page of the <em>model</em>, the specification's small
+ *       machine.
+ *   <li>{@link DirectCalls} or {@link Triggers} append the calls of each action to a {@link Script}.
+ *   <li>The script ends with calls that read all data and tags.
+ * </ol>
+ */
 public final class Translator {
     /** The smallest large folio of anonymous memory. */
     private static final int MIN_ORDER = 2;
 
-    /** A call reclaims at most the size of the address range, and must get past the executor's own pages. */
+    /**
+     * The least size of the program's address range. A reclaim asks for at most that many pages, and must take more
+     * than those of the executor itself.
+     */
     private static final int MIN_PAGES = 64;
 
     private Translator() {}
@@ -86,22 +100,26 @@ public final class Translator {
                 .with(Arg.SWAP, asynchronous ? "loop" : kernel.anySwapDevice());
     }
 
-    /** The difference between real folio orders and the model's. */
+    /**
+     * Returns the binary logarithm of the scale. It makes the model's PMD mappings real ones if the steps use any; else
+     * its contpte blocks; else it makes its smallest large folio the smallest real one. Without mTHP, all large folios
+     * need PMD size.
+     */
     private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
-        int smallest = ops.stream()
+        int smallestOrder = ops.stream()
                 .mapToInt(Translator::createdOrder)
                 .filter(order -> order > 0)
                 .min()
                 .orElse(0);
-        boolean pmd = ops.stream().anyMatch(op -> op instanceof Pmd.Fault || op instanceof Collapse);
-        if (!pmd && smallest == 0) {
+        boolean usesPmd = ops.stream().anyMatch(op -> op instanceof Pmd.Fault || op instanceof Collapse);
+        if (!usesPmd && smallestOrder == 0) {
             return 0;
         }
-        if (!pmd && bounds.cont() > 1) {
+        if (!usesPmd && bounds.cont() > 1) {
             return kernel.contOrder() - Integer.numberOfTrailingZeros(bounds.cont());
         }
-        if (!pmd && kernel.has(Feature.MTHP)) {
-            return MIN_ORDER - smallest;
+        if (!usesPmd && kernel.has(Feature.MTHP)) {
+            return MIN_ORDER - smallestOrder;
         }
         require(Feature.THP, kernel);
         return kernel.pmdOrder() - bounds.order();

@@ -34,7 +34,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
 
-/** Provokes an action that is the kernel's own decision, or whose calls depend on where a folio is mapped. */
+/**
+ * Appends to a {@link Script} the calls that provoke one {@link Action} for which {@link DirectCalls} has no call. Such
+ * an action is the kernel's own decision, like reclaim or the allocation of a large folio, or its calls depend on where
+ * a folio is mapped. The kernel is free not to react, so many triggers also record the evidence to look for, with
+ * {@link Script#expect}.
+ *
+ * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. The script scales them
+ * to real ones.
+ */
 record Triggers(Script script, Capabilities kernel, Action action) {
     static final String NO_CALL = "no system call starts it";
 
@@ -55,13 +63,13 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     /** Provokes a fault, split, collapse, migration or merge. Returns false for any other step. */
     private boolean addFolioTrigger(Op op) throws Untranslatable {
         if (op instanceof Fault step) {
-            // A read would map the zero page.
+            // A write is used where possible, since a read would map the zero page.
             script.add(script.on(
-                    writable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ, step.mm(), step.va(), 1));
+                    isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ, step.mm(), step.va(), 1));
         } else if (op instanceof Large.Fault step) {
-            largeFault(step.mm(), step.va(), step.order());
+            addLargeFault(step.mm(), step.va(), step.order());
         } else if (op instanceof Pmd.Fault step) {
-            largeFault(step.mm(), step.va(), action.before().bounds().order());
+            addLargeFault(step.mm(), step.va(), action.before().bounds().order());
         } else if (op instanceof Pmd.Split step) {
             // Splitting the VMA splits the PMD, but not the folio.
             script.add(script.on(CallType.DONTFORK, step.mm(), step.va(), 1));
@@ -70,9 +78,9 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             script.add(script.on(CallType.COLLAPSE, step.mm(), step.va(), 1 << step.order()));
             script.expect(action, StepEffect.Kind.PMD);
         } else if (op instanceof Migrate.Isolate step) {
-            migrate(firstOf(mappings(step.page())));
+            addMigrationOrSplit(firstOf(mappingsOf(step.page())));
         } else if (op instanceof Ksm.Merge step) {
-            script.add(script.on(CallType.KSM, firstOf(mappings(step.page()))));
+            script.add(script.on(CallType.KSM, firstOf(mappingsOf(step.page()))));
             script.add(script.on(CallType.KSM, step.mm(), step.va(), 1));
         } else {
             return false;
@@ -83,19 +91,19 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     /** Provokes reclaim, {@code MADV_FREE} or readahead. Returns false for any other step. */
     private boolean addSwapTrigger(Op op) throws Untranslatable {
         if (op instanceof Reclaim.AddToSwap step) {
-            reclaim(mappings(step.page()));
+            addReclaim(mappingsOf(step.page()));
         } else if (op instanceof Reclaim.Isolate step) {
-            reclaim(mappings(step.page()));
+            addReclaim(mappingsOf(step.page()));
         } else if (op instanceof Pageout.Isolate step) {
-            reclaim(mappings(step.page()));
+            addReclaim(mappingsOf(step.page()));
         } else if (op instanceof LazyFree.Discard step) {
-            reclaim(List.of(new Range(step.mm().index(), step.va().index(), 1)));
+            addReclaim(List.of(new Range(step.mm().index(), step.va().index(), 1)));
         } else if (op instanceof Batch.Discard step) {
-            reclaim(List.of(folioAt(step.mm(), step.va())));
+            addReclaim(List.of(folioAt(step.mm(), step.va())));
         } else if (op instanceof Batch.Free step) {
             script.add(script.on(CallType.FREE, folioAt(step.mm(), step.va())));
         } else if (op instanceof Readahead step) {
-            script.add(script.on(CallType.WILLNEED, firstOf(rangesWhere((mm, va) -> swappedTo(step.slot(), mm, va)))));
+            script.add(script.on(CallType.WILLNEED, firstOf(rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va)))));
         } else {
             // The executor's swapoff includes the swapon.
             return op instanceof Swapon;
@@ -103,14 +111,16 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return true;
     }
 
-    private void largeFault(MmId mm, Va va, int order) throws Untranslatable {
-        if (!writable(mm, va)) {
+    /** Enables one folio order, stores to an aligned range of that size, and resets the enabled order. */
+    private void addLargeFault(MmId mm, Va va, int order) throws Untranslatable {
+        if (!isWritable(mm, va)) {
             throw action.impossible("only a write allocates a large folio");
         }
         int realOrder = script.order(order);
         script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
-        // A split would replace pages that hold only zeros with the zero page.
-        script.add(script.on(CallType.STORE, mm, Va.of(va.index() >> order << order), 1 << order)
+        Va alignedStart = Va.of(va.index() >> order << order);
+        // The data is not zero, since a split would replace pages of zeros with the zero page.
+        script.add(script.on(CallType.STORE, mm, alignedStart, 1 << order)
                 .with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
@@ -123,10 +133,12 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         script.add(script.global(CallType.THP));
     }
 
-    private void migrate(Range folio) throws Untranslatable {
+    /** Provokes an action that begins by isolating a folio: a migration, a soft offline, or a split. */
+    private void addMigrationOrSplit(Range folio) throws Untranslatable {
         Split split = action.find(Split.class);
         if (split == null) {
-            // Node 0 first: an earlier step may have left the folio on node 1.
+            // A migration goes to node 0 first, since an earlier step may have left the folio on node 1. A soft
+            // offline only inspects the pages first. Either call records the frames that must then change.
             boolean offline = action.find(SoftOffline.class) != null;
             script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
             script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
@@ -143,7 +155,11 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
     }
 
-    private void reclaim(List<Range> mappings) throws Untranslatable {
+    /**
+     * Provokes the reclaim of a folio with these mappings. {@code MADV_PAGEOUT} is enough for a folio with one mapping,
+     * unless it would stay in the swap cache. Otherwise the whole cgroup is reclaimed.
+     */
+    private void addReclaim(List<Range> mappings) throws Untranslatable {
         for (Range range : mappings) {
             script.add(script.on(CallType.PAGEOUT, range));
         }
@@ -157,7 +173,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             }
         }
         if (action.finished()) {
-            // Reclaim may have taken more than it does in the model.
+            // Real reclaim may have taken more pages than the model's, so those are faulted in again.
             for (Range range : rangesWhere(this::staysMapped)) {
                 script.add(script.on(CallType.POPULATE_READ, range));
             }
@@ -168,23 +184,27 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         return action.after().mm(mm).page(va) != null;
     }
 
-    private boolean writable(MmId mm, Va va) {
+    private boolean isWritable(MmId mm, Va va) {
         return action.before().mm(mm).vmas().at(va).prot().writable();
     }
 
-    private boolean swappedTo(SlotId slot, MmId mm, Va va) {
+    /**
+     * Whether the page at an address is in a swap slot before the action: by its PTE or, for a file, by the page cache.
+     */
+    private boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
         Machine machine = action.before();
         var vma = machine.mm(mm).vmas().get(va);
         Offset offset = vma == null ? null : vma.offset();
-        return offset == null
-                ? machine.mm(mm).ptes().get(va) instanceof Pte.Swap pte
-                        && pte.slot().equals(slot)
-                : machine.file().entries().get(offset) instanceof FileEntry.Swapped entry
-                        && entry.slot().equals(slot);
+        if (offset == null) {
+            return machine.mm(mm).ptes().get(va) instanceof Pte.Swap pte
+                    && pte.slot().equals(slot);
+        }
+        return machine.file().entries().get(offset) instanceof FileEntry.Swapped entry
+                && entry.slot().equals(slot);
     }
 
     /** Where the folio of a page is mapped. */
-    private List<Range> mappings(Pfn page) {
+    private List<Range> mappingsOf(Pfn page) {
         List<Pfn> folio = action.before().pagesOf(page);
         return rangesWhere((mm, va) ->
                 action.before().mm(mm).ptes().get(va) instanceof Pte.Present pte && folio.contains(pte.page()));
@@ -197,7 +217,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (page == null) {
             return at;
         }
-        return mappings(page).stream()
+        return mappingsOf(page).stream()
                 .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
                 .findFirst()
                 .orElse(at);
