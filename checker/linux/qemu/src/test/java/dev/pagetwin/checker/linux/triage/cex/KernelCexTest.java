@@ -42,11 +42,29 @@ class KernelCexTest {
         for (Failure.Kind kind : Failure.Kind.values()) {
             boolean named = kind.compareTo(Failure.Kind.LEAK) >= 0
                     || Failure.of(kind, 0, "").source() == Failure.Source.BASE;
-            KernelCex cex = cex(new Failure(
-                    kind, named ? "subject" : "", 0, "message", "", null, kind == Failure.Kind.LEAK ? 4 : 0));
+            String subject = named ? "subject" : "";
+            String rule = kind == Failure.Kind.INVARIANT || kind == Failure.Kind.BREACH ? subject : "";
+            long amount = kind == Failure.Kind.LEAK ? 4 : 0;
+            KernelCex cex = cex(new Failure(kind, subject, 0, "message", "", null, amount, List.of(), rule, null));
             assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
             assertThat(find("Hello,\n" + cex.print())).isEqualTo(cex);
         }
+    }
+
+    @Test
+    void theRuleAndTheCounterFileAreReadBack() {
+        KernelCex cex = cex(new Failure(
+                Failure.Kind.BREACH,
+                "NoStaleTranslation in f",
+                0,
+                "message, while reading /proc/vmstat",
+                "",
+                null,
+                0,
+                List.of(),
+                "NoStaleTranslation",
+                "/proc/vmstat"));
+        assertThat(KernelCex.parse("a", cex.print())).isEqualTo(cex);
     }
 
     @Test
