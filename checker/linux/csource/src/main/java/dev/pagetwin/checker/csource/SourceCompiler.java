@@ -32,7 +32,7 @@ import run.endive.wasm.types.MemoryLimits;
  * written to the kernel tree.
  *
  * <ol>
- *   <li>The constructor fills a build directory with the shim's files, the few real kernel headers that it needs, and
+ *   <li>The constructor fills an {@link IncludeDirectory} with the shim's files, the few real kernel headers that it needs, and
  *       the user's own headers.
  *   <li>Every other header that a file includes is redirected to the shim's stub header.
  *   <li>Each file gets coverage probes, and is compiled. If it does not compile as a whole, only its entry points and
@@ -78,6 +78,7 @@ final class SourceCompiler {
     private final Clang clang;
     private final Shim shim;
     private final Path directory;
+    private final IncludeDirectory includeDirectory;
     private final SourceCoverage coverage;
     private final Map<Path, CFile> parsedFiles = new HashMap<>();
     /** The C files, in the order in which they were given. */
@@ -122,7 +123,8 @@ final class SourceCompiler {
         this.shim = shim;
         this.directory = directory;
         this.coverage = coverage;
-        Files.createDirectories(directory.resolve("pt"));
+        this.includeDirectory = new IncludeDirectory(directory);
+        // The headers to copy, each with the path that gives its name in an #include.
         Map<Path, String> headerNames = new LinkedHashMap<>();
         for (Path file : sourceFiles) {
             triesLocks |= CFile.textOf(file).contains("_trylock");
@@ -133,12 +135,7 @@ final class SourceCompiler {
                 parsedFiles.put(file, new CFile(CFile.textOf(file)));
             }
         }
-        String shimDirectory = shim.name().toLowerCase(Locale.ROOT);
-        for (String name : shim.sources()) {
-            copyResource(shimDirectory, name, directory);
-        }
-        copyResource(shimDirectory, "kernel.h", directory);
-        copyResource("common", "locks.h", directory);
+        includeDirectory.addShim(shim);
         for (String header : shim.headers()) {
             Path from = trees.stream()
                     .map(tree -> tree.resolve(header))
@@ -152,54 +149,15 @@ final class SourceCompiler {
         compiled.addAll(headerNames.keySet());
         coverage.addAll(compiled);
         for (Map.Entry<Path, String> header : headerNames.entrySet()) {
-            copyHeader(header.getKey(), header.getValue(), directory, coverage);
-            headers.add(new CFile(CFile.textOf(header.getKey())));
+            String text = CFile.textOf(header.getKey());
+            includeDirectory.addHeader(header.getValue(), coverage.instrument(header.getKey(), text));
+            headers.add(new CFile(text));
         }
         for (Path include : includes) {
             triesLocks |= CFile.textOf(include).contains("_trylock");
             coverage.builtWith("the names from " + include.getFileName() + " are yours, not the kernel's");
         }
-        headers.addAll(writeUserIncludes(includes, headers, directory));
-    }
-
-    /**
-     * Writes the two files through which the stub header includes the user's headers, and returns those headers parsed.
-     *
-     * <p>A user's header that defines a name which the tree's headers need is included before them. Any other is
-     * included after them, so that it can use their names.
-     */
-    private static List<CFile> writeUserIncludes(List<Path> includes, List<CFile> treeHeaders, Path directory) throws IOException {
-        Set<String> needed = new HashSet<>();
-        treeHeaders.forEach(header -> needed.addAll(header.words()));
-        treeHeaders.forEach(header -> needed.removeAll(header.declaredNames()));
-        StringBuilder early = new StringBuilder();
-        StringBuilder late = new StringBuilder();
-        List<CFile> parsed = new ArrayList<>();
-        for (Path include : includes) {
-            CFile header = new CFile(CFile.textOf(include));
-            StringBuilder place = Collections.disjoint(needed, header.definedNames()) ? late : early;
-            // Each object file gets a copy of what the header defines, and the linker must keep only one.
-            header.globalNames()
-                    .forEach(name -> place.append("#pragma weak ").append(name).append('\n'));
-            place.append("#include \"").append(include.toAbsolutePath()).append("\"\n");
-            parsed.add(header);
-        }
-        Files.writeString(directory.resolve("pt/user-early.h"), early);
-        Files.writeString(directory.resolve("pt/user-late.h"), late);
-        return parsed;
-    }
-
-    private static void copyResource(String from, String name, Path directory) throws IOException {
-        try (InputStream in = SourceCompiler.class.getResourceAsStream("/" + from + "/" + name)) {
-            Files.write(directory.resolve("pt").resolve(name), in == null ? new byte[0] : in.readAllBytes());
-        }
-    }
-
-    /** Copies a header to its place on the include path. */
-    private static void copyHeader(Path header, String name, Path directory, SourceCoverage coverage) throws IOException {
-        Path to = directory.resolve(name.replaceFirst("^.*include/|^.*/", ""));
-        Files.createDirectories(to.resolveSibling("."));
-        Files.writeString(to, coverage.instrument(header, CFile.textOf(header)));
+        headers.addAll(includeDirectory.writeUserIncludes(includes, headers));
     }
 
     SourceCoverage coverage() {
@@ -306,13 +264,13 @@ final class SourceCompiler {
         if (stubLimit != null) {
             throw listMissingNames(stubLimit, options);
         }
-        Files.writeString(directory.resolve("pt/lines.c"), lineProbes.counter(coverage.size()));
+        Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.counter(coverage.size()));
         options.addAll(Shim.defines(functions()));
         List<String> supportFiles = new ArrayList<>(shim.sources());
         supportFiles.add("lines.c");
         for (String name : supportFiles) {
             Path object = directory.resolve(name + ".o");
-            clang.compile(directory.resolve("pt").resolve(name), options, null, object);
+            clang.compile(includeDirectory.ownFile(name), options, null, object);
             objects.add(object);
         }
         return link(objects);
@@ -395,9 +353,9 @@ final class SourceCompiler {
         allFiles.addAll(headers);
         Set<String> defined = new HashSet<>();
         for (String name : shim.sources()) {
-            defined.addAll(new CFile(CFile.textOf(directory.resolve("pt").resolve(name))).definedNames());
+            defined.addAll(new CFile(CFile.textOf(includeDirectory.ownFile(name))).definedNames());
         }
-        defined.addAll(new CFile(stubHeaderText()).words());
+        defined.addAll(new CFile(includeDirectory.stubHeaderText()).words());
         Set<String> declared = new HashSet<>();
         for (CFile file : allFiles) {
             defined.addAll(file.definedNames());
@@ -426,10 +384,6 @@ final class SourceCompiler {
         return missing.isEmpty() ? first : missing.refusal();
     }
 
-    private String stubHeaderText() throws IOException {
-        return CFile.textOf(directory.resolve("pt/kernel.h")) + CFile.textOf(directory.resolve("pt/locks.h"));
-    }
-
     private static List<String> argumentsFor(Path file, List<String> options) {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(CHECKS);
@@ -450,7 +404,7 @@ final class SourceCompiler {
         try {
             compileText(file, source, arguments, object);
         } catch (SourceException failure) {
-            SourceException e = StubLimits.classify(failure, file.toString(), source, stubHeaderText());
+            SourceException e = StubLimits.classify(failure, file.toString(), source, includeDirectory.stubHeaderText());
             Set<String> called = calledFromOutside(file);
             if (called.isEmpty()) {
                 throw e;
@@ -459,7 +413,7 @@ final class SourceCompiler {
             try {
                 compileText(file, parsed(file).only(called), arguments, object);
             } catch (SourceException excerptFailure) {
-                throw e.isLimit() ? StubLimits.classify(excerptFailure, file.toString(), source, stubHeaderText()) : e;
+                throw e.isLimit() ? StubLimits.classify(excerptFailure, file.toString(), source, includeDirectory.stubHeaderText()) : e;
             }
             coverage.builtWith(file.getFileName() + " does not compile as a whole, so only its hooks were built");
         }
@@ -507,12 +461,7 @@ final class SourceCompiler {
     private boolean redirectMissingHeaders(Path file, List<String> options) throws SourceException, IOException {
         boolean addedHeader = false;
         for (String header : clang.missing(file, options, directory)) {
-            Path redirect = directory.resolve(header).normalize();
-            if (redirect.startsWith(directory) && !Files.exists(redirect)) {
-                Files.createDirectories(redirect.resolveSibling("."));
-                Files.writeString(redirect, "#include <pt/kernel.h>\n");
-                addedHeader = true;
-            }
+            addedHeader |= includeDirectory.redirectToStubs(header);
         }
         return addedHeader;
     }

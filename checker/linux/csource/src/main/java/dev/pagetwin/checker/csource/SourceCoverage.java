@@ -93,10 +93,6 @@ final class SourceCoverage {
     private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
-    /** A cast to a 32-bit type. In wasm32 a long has 32 bits too, so such a cast never loses anything here. */
-    private static final Pattern NARROWING_CAST =
-            Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
-
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
     private static final String NO_BATCH = "never called with a count above 1: ";
@@ -154,8 +150,7 @@ final class SourceCoverage {
     /** Registers a file. A function in a header counts only if the patch changes it, or a definition that it uses. */
     private void addFile(Path file, Set<String> changedNames) throws IOException {
         List<ProbedFunction> added = new ArrayList<>();
-        // The changed functions are identified by their first lines.
-        List<Integer> changed = changes.stream()
+        List<Integer> firstLinesOfChanged = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.functions().stream())
                 .map(SourceFunction::first)
@@ -166,7 +161,7 @@ final class SourceCoverage {
                 .collect(Collectors.toCollection(ArrayList::new));
         int id = size();
         for (SourceFunction function : parseFunctions(file, CFile.textOf(file))) {
-            boolean isChanged = changed.contains(function.first());
+            boolean isChanged = firstLinesOfChanged.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
             boolean listed = isChanged || !file.toString().endsWith(".h");
             boolean usesChangedDefinition =
@@ -406,45 +401,8 @@ final class SourceCoverage {
                 "changed by the patch, but the model cannot see the effect: ",
                 changes.stream()
                         .filter(change -> functionsByFile.containsKey(change.copy()))
-                        .flatMap(SourceCoverage::invisibleChanges)));
+                        .flatMap(InvisibleChanges::in)));
         return reasons;
-    }
-
-    /**
-     * Names the changes to a file whose effect no run can show: weakened {@link InertCalls}, edited {@code #if} lines
-     * (only one configuration is compiled), and new casts to 32 bits.
-     */
-    private static Stream<String> invisibleChanges(PatchedSources.Change change) {
-        List<String> removed = conditionsOf(change.before());
-        conditionsOf(change.after()).forEach(removed::remove);
-        List<String> added = conditionsOf(change.after());
-        conditionsOf(change.before()).forEach(added::remove);
-
-        List<String> invisible = new ArrayList<>(removed);
-        added.stream().filter(condition -> condition.contains("CONFIG_")).forEach(invisible::add);
-        List<String> casts = narrowingCastsOf(change.after());
-        narrowingCastsOf(change.before()).forEach(casts::remove);
-        invisible.addAll(casts);
-        return Stream.concat(InertCalls.weakenedBy(change.before(), change.after()).stream(), invisible.stream())
-                .distinct()
-                .map(name -> name + " (" + change.copy().getFileName() + ")");
-    }
-
-    private static List<String> narrowingCastsOf(SourceFile file) {
-        return NARROWING_CAST
-                .matcher(String.join(" ", file.words()))
-                .results()
-                .map(cast -> "a cast to " + cast.group(1) + ", since long has only 32 bits here")
-                .collect(Collectors.toCollection(ArrayList::new));
-    }
-
-    /** The {@code #if}, {@code #ifdef}, {@code #ifndef} and {@code #elif} lines of a file. */
-    private static List<String> conditionsOf(SourceFile file) {
-        return file.units().stream()
-                .filter(unit ->
-                        unit.is(Unit.Kind.CONDITIONAL) && unit.words().get(1).matches("(el)?if.*"))
-                .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
-                .collect(Collectors.toCollection(ArrayList::new));
     }
 
     /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */

@@ -165,20 +165,37 @@ final class TagCalls {
         this.sourceTags = new byte[modelTags.length];
         this.scratchTags = new byte[modelTags.length];
         this.fullPageTags = new byte[tagBytes(env.geometry())];
+        int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
+        this.sandbox = compiler.sandbox(
+                defines(env.geometry()), wasmPages, importHandlers(), limits -> new TableMemory(limits, memMap()));
+        this.locks = new LocksInC(sandbox.memory()::readCString);
+        this.heap = new Heap(
+                sandbox.memory(),
+                sandbox.address("__global_base"),
+                sandbox.variablesEnd(),
+                heapBytes(env.geometry()),
+                Heap.Links.ANYWHERE);
+    }
+
+    /**
+     * Implements the functions that the stubs import. {@code wrong} reports a failed assertion, and {@code done} is
+     * called at the end of each hook. The handler of a void function returns 0.
+     */
+    private Map<String, WasmInstance.ImportHandler> importHandlers() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        // Each handler implements a function that the stubs import. "wrong" reports a failed assertion, and "done" is
-        // called at the end of each hook.
         handlers.put("alloc", args -> alloc((int) args[0], /* mayFail= */ args[1] != 0));
         handlers.put("free", args -> free((int) args[0]));
         handlers.put("wrong", args -> trap((int) args[0]));
         handlers.put("warn", args -> warn((int) args[0]));
         handlers.put("node_fails", args -> xarrayNodeAllocationFails() ? 1 : 0);
         handlers.put("lock", args -> lock((int) args[0], (int) args[1], (int) args[2]));
-        handlers.put("unlock", args -> locks().unlock((int) args[0], (int) args[1]));
+        handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
         handlers.put("done", args -> endHook());
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
+
+        // Folios and page flags. The first argument is a PFN.
         handlers.put("swap_entry", args -> swapEntryOf((int) args[0]));
         handlers.put("folio_head", args -> isInFolio((int) args[0]) ? folioHead : env.folioHead(Ids.pfn((int) args[0])));
         handlers.put("folio_nr_pages", args -> isInFolio((int) args[0]) ? folioPages : env.folioPages(Ids.pfn((int) args[0])));
@@ -193,6 +210,8 @@ final class TagCalls {
             env.ownLockTaken();
             return 0;
         });
+
+        // The tags of pages.
         handlers.put("read_tags", args -> readTags((int) args[0], (int) args[1]));
         handlers.put("write_tags", args -> writeTags((int) args[0], (int) args[1]));
         handlers.put("zero_tags", args -> zeroTags((int) args[0]));
@@ -200,16 +219,7 @@ final class TagCalls {
             env.copyTags(Ids.pfn((int) args[0]), Ids.pfn((int) args[1]));
             return 0;
         });
-        int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
-        this.sandbox = compiler.sandbox(
-                defines(env.geometry()), wasmPages, handlers, limits -> new TableMemory(limits, memMap()));
-        this.locks = new LocksInC(sandbox.memory()::readCString);
-        this.heap = new Heap(
-                sandbox.memory(),
-                sandbox.address("__global_base"),
-                sandbox.variablesEnd(),
-                heapBytes(env.geometry()),
-                Heap.Links.ANYWHERE);
+        return handlers;
     }
 
     void ignoreLeaks() {
@@ -308,11 +318,6 @@ final class TagCalls {
         mayWarn = false;
         substituted(Substitution.EXPECTED_WARNING);
         return 0;
-    }
-
-    /** For the constructor's handlers, which cannot read the final field before it is assigned. */
-    private LocksInC locks() {
-        return locks;
     }
 
     private long lock(int address, int how, int place) {

@@ -15,7 +15,7 @@ public enum CSources {
     EXECUTOR("executor"),
     PLUGIN("plugin");
 
-    /** The header that {@link Protocol#header} generates. */
+    /** The header that {@link ProtocolHeader} generates. */
     public static final String PROTOCOL_HEADER = "protocol.h";
 
     private static final Pattern LOCAL_INCLUDE = Pattern.compile("(?m)^#include \"(.+)\"\n");
@@ -33,7 +33,7 @@ public enum CSources {
 
     /** Returns the text of one of the program's files. */
     public String text(String file) {
-        return file.equals(PROTOCOL_HEADER) ? Protocol.header() : Resource.text(CSources.class, resource(file));
+        return file.equals(PROTOCOL_HEADER) ? ProtocolHeader.text() : Resource.text(CSources.class, resource(file));
     }
 
     /** Returns a file's text without its local includes and its include guard, for pasting into a single C file. */

@@ -24,11 +24,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * value of a page table entry. Descriptors and instructions are encoded as in the Arm Architecture Reference Manual.
  */
 public final class MmuTrace {
-    /** The byte offsets of the fields of {@code struct event}. Its type is at offset 0. */
-    private static final int SHIFT = 1, CPU = 2, CPUS = 3, ATOMIC = 4, BBM_LEVEL = 5, PAGE_BITS = 6;
+    // The byte offsets of the fields of struct event. Its type is at offset 0.
+    private static final int SHIFT_OFFSET = 1;
+    private static final int CPU_OFFSET = 2;
+    private static final int CPUS_OFFSET = 3;
+    private static final int ATOMIC_OFFSET = 4;
+    private static final int BBM_LEVEL_OFFSET = 5;
+    private static final int PAGE_BITS_OFFSET = 6;
+    private static final int ASID_OFFSET = 8;
+    private static final int THREAD_OFFSET = 16;
+    private static final int ADDRESS_OFFSET = 24;
+    private static final int WAS_OFFSET = 32;
+    private static final int NOW_OFFSET = 40;
+    private static final int STACK_OFFSET = 48;
 
-    private static final int ASID = 8, THREAD = 16, ADDRESS = 24, WAS = 32, NOW = 40, STACK = 48;
-    static final int SIZE = STACK + Protocol.EVENT_FRAMES * Long.BYTES;
+    /** The size of {@code struct event} in bytes. */
+    static final int SIZE = STACK_OFFSET + Protocol.EVENT_FRAMES * Long.BYTES;
 
     /** The index of the tagged memory type in Linux's MAIR_EL1, since 5.13. */
     private static final int TAGGED_MEMORY_TYPE = 1;
@@ -45,6 +56,7 @@ public final class MmuTrace {
     /** Set in a page or table descriptor, and clear in a block descriptor. */
     static final long PAGE_OR_TABLE = 1 << 1;
 
+    // The positions of bits in a descriptor. DBM is "dirty bit modifier"; PXN and UXN forbid execution.
     private static final int VALID_BIT = 0;
     private static final int USER_BIT = 6;
     private static final int READ_ONLY_BIT = 7;
@@ -89,7 +101,7 @@ public final class MmuTrace {
 
     /** The CPU's level of FEAT_BBM; 0 if there is no event. */
     public int bbmLevel() {
-        return messages.isEmpty() ? 0 : messages.get(0).bytes.get(BBM_LEVEL);
+        return messages.isEmpty() ? 0 : messages.get(0).bytes.get(BBM_LEVEL_OFFSET);
     }
 
     public List<MmuEvent> events() {
@@ -116,22 +128,26 @@ public final class MmuTrace {
                 .orElseThrow();
         int at = (index - message.firstEvent) * SIZE;
         long[] stack = IntStream.range(0, Protocol.EVENT_FRAMES)
-                .mapToLong(i -> message.bytes.getLong(at + STACK + i * Long.BYTES))
+                .mapToLong(i -> message.bytes.getLong(at + STACK_OFFSET + i * Long.BYTES))
                 .takeWhile(address -> address < 0) // kernel addresses have the top bit set
                 .toArray();
-        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS), bbmLevel());
+        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS_OFFSET), bbmLevel());
     }
 
+    /**
+     * Decodes the event at a byte offset. What its fields mean depends on its type: see {@link Protocol.Event}. For a
+     * page table entry, {@code shift} is the log2 of the bytes that it covers.
+     */
     private static MmuEvent decode(ByteBuffer bytes, int at) {
-        int pageBits = bytes.get(at + PAGE_BITS);
-        int cpu = bytes.get(at + CPU);
-        int asid = (int) bytes.getLong(at + ASID);
-        long thread = bytes.getLong(at + THREAD);
-        long page = bytes.getLong(at + ADDRESS) >>> pageBits;
-        long was = bytes.getLong(at + WAS);
-        long now = bytes.getLong(at + NOW);
-        boolean atomic = bytes.get(at + ATOMIC) != 0;
-        int shift = bytes.get(at + SHIFT);
+        int pageBits = bytes.get(at + PAGE_BITS_OFFSET);
+        int cpu = bytes.get(at + CPU_OFFSET);
+        int asid = (int) bytes.getLong(at + ASID_OFFSET);
+        long thread = bytes.getLong(at + THREAD_OFFSET);
+        long page = bytes.getLong(at + ADDRESS_OFFSET) >>> pageBits;
+        long was = bytes.getLong(at + WAS_OFFSET);
+        long now = bytes.getLong(at + NOW_OFFSET);
+        boolean atomic = bytes.get(at + ATOMIC_OFFSET) != 0;
+        int shift = bytes.get(at + SHIFT_OFFSET);
         return switch (TYPES[bytes.get(at)]) {
             case STORE ->
                 new MmuEvent.Stored(
@@ -139,7 +155,7 @@ public final class MmuTrace {
                         descriptor(was, pageBits, shift),
                         descriptor(now, pageBits, shift),
                         atomic,
-                        bytes.get(at + CPUS),
+                        bytes.get(at + CPUS_OFFSET),
                         thread);
             case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
             case TLBI -> tlbi((int) was, now, pageBits, cpu);

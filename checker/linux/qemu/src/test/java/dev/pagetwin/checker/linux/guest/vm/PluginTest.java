@@ -70,7 +70,7 @@ class PluginTest {
     }
 
     private void run(String script, String argument) throws IOException {
-        Files.writeString(directory.resolve("protocol.h"), Protocol.header());
+        Files.writeString(directory.resolve("protocol.h"), ProtocolHeader.text());
         Subprocess.Result result = new Subprocess(List.of("sh", "-c", script + " 2>&1", directory.toString(), argument))
                 .in(MODULE)
                 .run(directory, Duration.ofMinutes(1));

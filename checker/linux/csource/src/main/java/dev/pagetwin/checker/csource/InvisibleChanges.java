@@ -1,0 +1,65 @@
+package dev.pagetwin.checker.csource;
+
+import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
+import dev.pagetwin.checker.linux.common.csyntax.Unit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Finds the changes of a patch whose effect no run in the model can show. {@link SourceCoverage} reports them as
+ * untested. There are three kinds:
+ *
+ * <ul>
+ *   <li>barriers, flushes and other {@link InertCalls} that the patch removes or weakens;
+ *   <li>edits of {@code #if} lines, since only one kernel configuration is compiled;
+ *   <li>new casts to 32 bits, since the code is compiled for a 32-bit machine.
+ * </ul>
+ */
+final class InvisibleChanges {
+    /** A cast to a 32-bit type. In wasm32 a long has 32 bits too, so such a cast never loses anything here. */
+    private static final Pattern NARROWING_CAST =
+            Pattern.compile("(?<!sizeof )\\( ([us]32|int|unsigned|unsigned int) \\)");
+
+    private InvisibleChanges() {}
+
+    /** Names each such change to a file, as in {@code dsb (contpte.c)}. */
+    static Stream<String> in(PatchedSources.Change change) {
+        SourceFile before = change.before();
+        SourceFile after = change.after();
+        List<String> names = new ArrayList<>(InertCalls.weakenedBy(before, after));
+        names.addAll(without(conditionsOf(before), conditionsOf(after)));
+        for (String addedCondition : without(conditionsOf(after), conditionsOf(before))) {
+            if (addedCondition.contains("CONFIG_")) {
+                names.add(addedCondition);
+            }
+        }
+        names.addAll(without(narrowingCastsOf(after), narrowingCastsOf(before)));
+        return names.stream().distinct().map(name -> name + " (" + change.copy().getFileName() + ")");
+    }
+
+    /** Subtracts one list from another. Each element of {@code removed} cancels one equal element. */
+    private static List<String> without(List<String> elements, List<String> removed) {
+        List<String> rest = new ArrayList<>(elements);
+        removed.forEach(rest::remove);
+        return rest;
+    }
+
+    private static List<String> narrowingCastsOf(SourceFile file) {
+        return NARROWING_CAST
+                .matcher(String.join(" ", file.words()))
+                .results()
+                .map(cast -> "a cast to " + cast.group(1) + ", since long has only 32 bits here")
+                .toList();
+    }
+
+    /** The {@code #if}, {@code #ifdef}, {@code #ifndef} and {@code #elif} lines of a file. */
+    private static List<String> conditionsOf(SourceFile file) {
+        return file.units().stream()
+                .filter(unit ->
+                        unit.is(Unit.Kind.CONDITIONAL) && unit.words().get(1).matches("(el)?if.*"))
+                .map(unit -> "#" + String.join(" ", unit.words()).substring(1).strip())
+                .toList();
+    }
+}
