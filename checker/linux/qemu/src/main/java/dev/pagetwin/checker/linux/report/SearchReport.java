@@ -68,7 +68,7 @@ public record SearchReport(
         Comparison found = comparison;
         if (found == null) {
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
-        } else if (corpus.kernels().compared()) {
+        } else if (corpus.kernels().hasBase()) {
             behaviourChanges = changes;
             leftOut(
                     summary,
@@ -140,7 +140,7 @@ public record SearchReport(
                 summary,
                 starts.stream().filter(start -> !used.contains(start)).count(),
                 "covering start states, of " + starts.size());
-        if (corpus.kernels().directed()) {
+        if (corpus.kernels().hasChangedCode()) {
             describeHits(
                     summary, transitions.stream().filter(Transition::ranPatch).toList());
         }
@@ -198,7 +198,7 @@ public record SearchReport(
         long hidden = count(transitions, Result.FAILED_PRIVATELY);
         long failed = hidden + count(transitions, Result.FAILED);
         if (failed > 0) {
-            String knownBugs = corpus.kernels().compared() ? "bugs of the base" : "known bugs";
+            String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
             String whose = allKnown ? knownBugs : "the failures above";
             summary.background(
                     allKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));

@@ -22,7 +22,7 @@ final class Extension {
     void add(JobResult result) {
         result.schedules().forEach(race -> sitesOfRaces.addAll(race.reach().sites()));
         result.transitions().stream()
-                .map(JobResult.Made::transition)
+                .map(JobResult.TestedTransition::transition)
                 .filter(transition -> !transition.move().injected())
                 .forEach(transition -> sitesOfCalls.addAll(transition.reach().sites()));
     }

@@ -202,7 +202,7 @@ public final class KernelSearch {
         List<StartState> starts = validStarts.covering(earlyDice);
         Indexing indexing = tree == null ? null : tree.indexing;
         // An index helps only if there is a base, and changed code to aim at.
-        if (tree == null || indexing == null || !kernels.compared() || !kernels.directed()) {
+        if (tree == null || indexing == null || !kernels.hasBase() || !kernels.hasChangedCode()) {
             return planCheck(tree, null, inputs, starts, dice);
         }
 
@@ -360,7 +360,7 @@ public final class KernelSearch {
         run.summary().replayed(corpus.total().replayed());
         run.summary().lacks(run.features());
         List<SearchReport.ReportedChange> changes = List.of();
-        if (comparison != null && corpus.kernels().compared()) {
+        if (comparison != null && corpus.kernels().hasBase()) {
             changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
         }
         List<Scheduler.Row> rows = search.scheduler.rows();
@@ -404,7 +404,7 @@ public final class KernelSearch {
             IndexBuilder builder = new IndexBuilder(functions, context.progress(), context.stop());
             Corpus baseCorpus = new Corpus(new Kernels(baseCampaign.kernel(), Patch.NONE, vms, null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
-            List<StartState> starts = baseCorpus.valid().covering(dice.split());
+            List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
             run.releaseVms();
             OverallProgress.stage(context, INDEX_PROGRESS);
             SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), inputs, dice);

@@ -132,7 +132,7 @@ public final class Corpus {
     }
 
     /** The valid start states of the kernel under test. */
-    public StartStates valid() {
+    public StartStates validStartStates() {
         return validStartStates;
     }
 
@@ -192,7 +192,7 @@ public final class Corpus {
     }
 
     private Distance distanceOf(Transition transition) {
-        if (transition.ranPatch() || transition.hasDifferences() || !kernels.directed()) {
+        if (transition.ranPatch() || transition.hasDifferences() || !kernels.hasChangedCode()) {
             return Distance.HIT;
         }
         return transition.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
@@ -211,7 +211,7 @@ public final class Corpus {
         changesBehaviour |= transition.hasDifferences() && transition.ranPatch();
     }
 
-    /** Collects the counts for {@link #keepsPath}. */
+    /** Collects the counts for {@link #chanceToKeepPath}. */
     private void countValues(Transition transition, Distance distance) {
         if (transition.idle() || distance(transition.move()) == Distance.FAR) {
             return;
@@ -287,6 +287,7 @@ public final class Corpus {
     }
 
     private boolean eachChangedFunctionRan() {
+        // The bounds are the start and the end of each function, in turn.
         int[] bounds = kernels.patch().functions().bounds();
         for (int i = 0; i < bounds.length; i += 2) {
             if (total.coverage().get(bounds[i], bounds[i + 1]).isEmpty()) {
@@ -306,7 +307,7 @@ public final class Corpus {
      * estimate is the rate at which calls took the path with that value, divided by the rate with the transition's own
      * value of the same dimension. It may exceed 1.
      */
-    public double keepsPath(Transition transition, Dimension.Value other) {
+    public double chanceToKeepPath(Transition transition, Dimension.Value other) {
         int[] callsOnPath = callsOnPathOf(transition);
         int ownId = transition.from().start().values().get(other.dimension()).id();
         // The added constants make the estimate 1 for a value that has not been tried.
@@ -321,12 +322,12 @@ public final class Corpus {
     }
 
     /** Whether a move has been made in a state. */
-    public boolean made(State from, Move move) {
+    public boolean hasMade(State from, Move move) {
         return transitions.containsKey(from.then(move));
     }
 
     /** Whether a transition has run the patch without an injected failure. */
-    public boolean hit() {
+    public boolean plainCallRanPatch() {
         return plainCallRanPatch;
     }
 

@@ -240,7 +240,7 @@ public final class DifferingStates {
 
     /** Counts the calls of a job that have gone on from a differing state, and have been read back. */
     void count(JobResult result) {
-        for (JobResult.Made tested : result.transitions()) {
+        for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
             DifferingState candidate = byState.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;

@@ -143,7 +143,7 @@ public final class IndexBuilder implements Scheduler.Listener {
             Failure failure = failed.ours().get(0);
             failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
         }
-        for (JobResult.Made tested : result.transitions()) {
+        for (JobResult.TestedTransition tested : result.transitions()) {
             if (!tested.transition().failed()) {
                 Candidate candidate = Candidate.of(tested.transition());
                 forEachFunction(tested.code(), (tests, code) -> add(tests.paths, code, candidate));
@@ -162,6 +162,7 @@ public final class IndexBuilder implements Scheduler.Listener {
 
     /** Splits code by function, and passes each part to {@code action}, with the tests of its function. */
     private void forEachFunction(Code code, BiConsumer<FunctionTests, Code> action) {
+        // The bounds are the start and the end of each stretch of instructions that ran, in turn.
         int[] bounds = code.bounds();
         int function = 0;
         for (int i = 0; i < bounds.length; i += 2) {

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param branches the outcomes of the branches that the patch has changed; those of the base have negative numbers
  */
 public record JobResult(
-        List<Made> transitions,
+        List<TestedTransition> transitions,
         List<PageDifference> pageDifferences,
         List<RandomCall> randomCalls,
         List<Schedule> schedules,
@@ -77,7 +77,7 @@ public record JobResult(
      * @param code the kernel code that its call ran
      * @param key identifies the state after the call; empty unless the pages were compared
      */
-    public record Made(Transition transition, Code code, String key) {}
+    public record TestedTransition(Transition transition, Code code, String key) {}
 
     /**
      * A state whose pages differ from those of the base, and whose read-back has passed.

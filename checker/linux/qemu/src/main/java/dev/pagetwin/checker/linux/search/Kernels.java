@@ -15,12 +15,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Kernels(Capabilities features, Patch patch, Vm.Image tested, Vm.@Nullable Image base) {
     /** Whether there is a base to compare with. */
-    public boolean compared() {
+    public boolean hasBase() {
         return base != null;
     }
 
     /** Whether the instructions of a patch are known. */
-    public boolean directed() {
+    public boolean hasChangedCode() {
         return !patch.changed().isEmpty();
     }
 

@@ -46,7 +46,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             // The corpus must learn of a possible security bug, so that no report names the transition.
             if (hasTransition && failed.ours().stream().anyMatch(Failure::sensitive)) {
                 Transition privateFailure = transitions.get(index).with(Transition.Result.FAILED_PRIVATELY);
-                worker.result().transitions().add(new JobResult.Made(privateFailure, Code.NONE, ""));
+                worker.result().transitions().add(new JobResult.TestedTransition(privateFailure, Code.NONE, ""));
             }
         }
     }

@@ -64,7 +64,7 @@ public record PreemptionPoints(
         NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, delay, setup.has(Arg.CPUS));
         // A load or store that does not enter the kernel has no footprint.
         boolean complete = recorded.footprint().complete()
-                || call.type().access() && real.points().isEmpty();
+                || (call.type().access() && real.points().isEmpty());
         boolean accessesSuffice = complete && !setup.has(Arg.CPUS);
         List<Integer> unlocks = accessesSuffice
                 ? List.of()
@@ -125,8 +125,8 @@ public record PreemptionPoints(
         return drift;
     }
 
-    /** The delays of the first sweep, ascending: the start, the end, each shared access and each unlock. */
-    public IntStream first() {
+    /** The delays to try first, in ascending order: the start, the end, each shared access and each unlock. */
+    public IntStream likelyDelays() {
         return Stream.of(List.of(0, end), List.copyOf(accesses.keySet()), unlocks)
                 .flatMap(List::stream)
                 .mapToInt(time -> time)
@@ -134,10 +134,10 @@ public record PreemptionPoints(
                 .sorted();
     }
 
-    /** The delays of the second sweep: up to {@code limit}, spread evenly, without those of the first. */
-    public IntStream second(int limit) {
+    /** Up to {@code limit} delays that are spread evenly over the call, without the {@link #likelyDelays}. */
+    public IntStream otherDelays(int limit) {
         int count = Math.min(limit, end);
-        int[] done = first().toArray();
+        int[] done = likelyDelays().toArray();
         return IntStream.range(0, count)
                 .map(i -> (int) ((long) i * end / count))
                 .filter(time -> Arrays.binarySearch(done, time) < 0);

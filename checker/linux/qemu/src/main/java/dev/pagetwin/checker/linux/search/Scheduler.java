@@ -70,7 +70,7 @@ public final class Scheduler {
 
         /** The steps for each unit of weight, once the running jobs and one more have ended. */
         double load() {
-            return (spent + (runningJobs + 1.0) * SearchBudget.JOB) / share.weight();
+            return (spent + (runningJobs + 1.0) * SearchBudget.STEPS_PER_JOB) / share.weight();
         }
     }
 
@@ -150,7 +150,7 @@ public final class Scheduler {
     /** Submits the jobs that are due on top of the budget, and then as many other jobs as may run at a time. */
     private void submitJobs(long limit, Engine engine) {
         // Towards the end, only jobs that will still run are planned.
-        long maxRunningJobs = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.JOB / 2);
+        long maxRunningJobs = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.STEPS_PER_JOB / 2);
         for (Account account : accounts) {
             // The weight of a source that does not steer the search is a percentage of the search's steps.
             boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();

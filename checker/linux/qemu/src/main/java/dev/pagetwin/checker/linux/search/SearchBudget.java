@@ -20,7 +20,7 @@ public record SearchBudget(long steps, long extended) {
     public static final SearchBudget FOR_KERNEL = of(100_000);
 
     /** The steps after which a job starts no further test. */
-    public static final int JOB = 80;
+    public static final int STEPS_PER_JOB = 80;
 
     /**
      * A source's first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot.

@@ -74,8 +74,8 @@ public final class Visit {
         @Override
         public void run(Worker worker) {
             for (int i = 0; i < plans.size() && !worker.requested(); i++) {
-                // One stall costs as much as many jobs, so after a failure the remaining plans get no extra steps.
-                if (!worker.result().failures().isEmpty() && worker.spent(steps)) {
+                // After a failure, the job ends as soon as its steps are spent: a kernel that hangs is very costly.
+                if (!worker.result().failures().isEmpty() && worker.hasSpent(steps)) {
                     return;
                 }
                 visit(worker, plans.get(i), steps / plans.size() * (i + 1));
@@ -88,7 +88,7 @@ public final class Visit {
                 return;
             }
             for (Move move : plan.moves) {
-                if (visit.make(move, plan.checks) != null && worker.spent(stepLimit)) {
+                if (visit.make(move, plan.checks) != null && worker.hasSpent(stepLimit)) {
                     return;
                 }
             }
@@ -212,11 +212,7 @@ public final class Visit {
      */
     private Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
-        boolean mayRegress = Regression.possible(outcome, callNumber())
-                && !outcome.trace()
-                        .code()
-                        .within(worker.kernels().patch().changed())
-                        .isEmpty();
+        boolean mayRegress = Regression.possible(outcome, callNumber()) && ranChangedCode(outcome);
         Result result = judgeWithBaseIf(mayRegress, outcome);
         add(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, "");
         return outcome;
@@ -226,21 +222,24 @@ public final class Visit {
      * Reads the pages back after a call, and adds its transition.
      *
      * @param base if not null, it makes the call too, to show its path through the old code and its pages
-     * @param needsKey whether to compute the {@link JobResult.Made#key} of the state after the call
+     * @param needsKey whether to compute the {@link JobResult.TestedTransition#key} of the state after the call
      */
     private Outcome readBack(MadeCall call, @Nullable Subject base, boolean needsKey) {
         Transition unjudged = call.transition;
-        boolean observes = unjudged.idle() || base != null || needsKey;
-        Program program = observes ? withObservation(call.after) : call.after.program();
+        boolean observesPages = unjudged.idle() || base != null || needsKey;
+        Program program = observesPages ? withObservation(call.after) : call.after.program();
         Outcome ours = call.outcome;
         if (!unjudged.idle() && ours.paused()) {
             ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
         }
+
+        // Find the states of the pages, and the path of the same call on the base.
         List<PageState> pages = List.of();
         Outcome theirs = null;
         Reach reach = unjudged.reach();
-        boolean asksBase = Regression.possible(ours, unjudged.idle() ? 1 : callNumber());
-        if (observes) {
+        int firstTestedCall = unjudged.idle() ? 1 : callNumber();
+        boolean needsVerdictOfBase = Regression.possible(ours, firstTestedCall);
+        if (observesPages) {
             Behaviour ourView = Behaviour.of(program, ours.trace(), callNumber(), Map.of());
             pages = ourView.pages();
             if (base != null) {
@@ -250,10 +249,11 @@ public final class Visit {
                     boolean differs = !ourView.differencesFrom(baseView).isEmpty();
                     reach = withPathOnBase(reach, theirs.trace(), differs);
                 }
-                asksBase |= theirs.failure() != null;
+                needsVerdictOfBase |= theirs.failure() != null;
             }
         }
-        Result result = judgeWithBaseIf(asksBase, ours);
+
+        Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition =
                 new Transition(state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : "");
@@ -282,7 +282,7 @@ public final class Visit {
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
         worker.report(List.of(), ours, theirs);
-        if (isSensitive(ours) || theirs != null && isSensitive(theirs)) {
+        if (isSensitive(ours) || (theirs != null && isSensitive(theirs))) {
             return Result.FAILED_PRIVATELY;
         }
         if (ours.failure() == null && theirs != null) {
@@ -294,19 +294,25 @@ public final class Visit {
         return ours.paused() ? Result.PASSED : Result.ABANDONED;
     }
 
+    /** Whether any call of a program has run changed code. */
+    private boolean ranChangedCode(Outcome outcome) {
+        return !outcome.trace().code().within(worker.kernels().patch().changed()).isEmpty();
+    }
+
+    /** Whether an outcome has a failure that may be a security bug. */
     private static boolean isSensitive(Outcome outcome) {
         return outcome.failures().stream().anyMatch(Failure::sensitive);
     }
 
     /** The program on which two kernels are compared. */
-    public static Program compared(AddressSpace after) {
+    public static Program comparisonProgram(AddressSpace after) {
         return after.program(after.observation(true)).then(after.readBack());
     }
 
     /** Makes a call again on both kernels with all observables, and adds its transition. */
     private Outcome compare(Transition unjudged, Code code, AddressSpace after, Subject base) {
-        Subject.Observed ourView = worker.tested().observe(null, stateProgram, compared(after));
-        Subject.Observed baseView = base.observe(null, stateProgram, compared(after));
+        Subject.Observed ourView = worker.tested().observe(null, stateProgram, comparisonProgram(after));
+        Subject.Observed baseView = base.observe(null, stateProgram, comparisonProgram(after));
         Transition transition = unjudged.with(judge(ourView.outcome(), baseView.outcome()));
         // A run that ends early has not read the later observables.
         if (ourView.outcome().completed() && baseView.outcome().completed()) {
@@ -359,7 +365,7 @@ public final class Visit {
     }
 
     private void add(Transition transition, Code code, String key) {
-        worker.result().transitions().add(new JobResult.Made(transition, code, key));
+        worker.result().transitions().add(new JobResult.TestedTransition(transition, code, key));
         if (transition.plain()) {
             worker.count(Counter.TRANSITIONS, 1);
         }

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
  *   <li>{@link #report}, {@link #compare} and {@link #count} add to the job's {@link #result}.
- *   <li>{@link #spent} tells the job when to end.
+ *   <li>{@link #hasSpent} tells the job when to end.
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
@@ -121,7 +121,7 @@ public final class Worker implements Stop {
     }
 
     /** Whether the job has used {@code limit} steps, or a stop is requested. */
-    public boolean spent(long limit) {
+    public boolean hasSpent(long limit) {
         return steps() >= limit || requested();
     }
 

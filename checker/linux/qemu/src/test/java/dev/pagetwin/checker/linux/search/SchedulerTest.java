@@ -17,11 +17,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SchedulerTest {
-    private static final long STEPS = 100 * SearchBudget.JOB;
+    private static final long STEPS = 100 * SearchBudget.STEPS_PER_JOB;
 
     /** Never runs out of jobs. */
     private static final Source ENDLESS =
-            () -> worker -> worker.count(Counter.STEPS, SearchBudget.JOB - SearchBudget.JOB_OVERHEAD);
+            () -> worker -> worker.count(Counter.STEPS, SearchBudget.STEPS_PER_JOB - SearchBudget.JOB_OVERHEAD);
 
     private record Surroundings(long triage, boolean more, boolean requested) implements Scheduler.Listener {
         @Override
@@ -46,8 +46,8 @@ class SchedulerTest {
                 .run(
                         new Engine.Threads(search.corpus.kernels(), 1, Stop.NEVER),
                         new SearchBudget(STEPS, 2 * STEPS),
-                        new Surroundings(triage * SearchBudget.JOB, more, stop));
-        assertThat(search.count(Counter.STEPS)).isEqualTo(jobs * SearchBudget.JOB);
+                        new Surroundings(triage * SearchBudget.STEPS_PER_JOB, more, stop));
+        assertThat(search.count(Counter.STEPS)).isEqualTo(jobs * SearchBudget.STEPS_PER_JOB);
     }
 
     @Test
@@ -113,7 +113,7 @@ class SchedulerTest {
     void aHunkThatManyTransitionsRunDoesNotCrowdOutARareOne() {
         FakeSearch search = FakeSearch.of("", null, CallType.COLD, CallType.MLOCK);
         Dimension.VALUES.stream()
-                .map(value -> search.corpus.valid().vary(StartState.DEFAULT, List.of(value)))
+                .map(value -> search.corpus.validStartStates().vary(StartState.DEFAULT, List.of(value)))
                 .forEach(start -> search.make(Checks.DIRECTED, start + "; madvise.cold"));
         search.make(Checks.DIRECTED, "default; mlock", "default; fork");
         List<CallType> turns = new CorpusQueue(search.corpus, Integer.MAX_VALUE, unused -> true)

@@ -34,7 +34,10 @@ public final class ClusterEngine implements Engine {
     private final List<Job> waiting = new ArrayList<>();
     private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
 
-    /** Workers in this process use {@code cache}; the others have their own. {@code maxParallelTasks} tasks run at a time. */
+    /**
+     * Workers in this process use {@code cache}; the others have their own. {@code maxParallelTasks} tasks run at a
+     * time.
+     */
     public ClusterEngine(Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
         for (VmConfig vm : campaign.vms()) {

@@ -95,7 +95,7 @@ public final class Journal implements Engine {
 
             boolean isNew =
                     tested.code().addTo(codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet()));
-            return isNew ? tested : new JobResult.Made(transition, Code.NONE, tested.key());
+            return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });
     }
 

@@ -146,7 +146,7 @@ public final class Sweep implements Column {
         progress.planned = results.runs();
         for (SweptRace race : source.races()) {
             long likely = race.likelyDelays(exhaustive).count();
-            delaysLeftOut += race.points().first().count() - likely;
+            delaysLeftOut += race.points().likelyDelays().count() - likely;
             progress.planned += likely + race.otherDelays(exhaustive).count();
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }

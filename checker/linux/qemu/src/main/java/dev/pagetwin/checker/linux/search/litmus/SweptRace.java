@@ -23,7 +23,7 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
 
     /** The delays that hit shared accesses and unlocks. Unless {@code exhaustive}, those that fit in the budget. */
     IntStream likelyDelays(boolean exhaustive) {
-        int[] delays = points.first().toArray();
+        int[] delays = points.likelyDelays().toArray();
         int count = exhaustive ? delays.length : Math.min(delays.length, affordableRuns());
         // The sample is spread evenly, and keeps the call's start and its end.
         return IntStream.range(0, count).map(i -> delays[(int) (i * (delays.length - 1L) / Math.max(1, count - 1))]);
@@ -40,7 +40,7 @@ record SweptRace(Litmus.Case testCase, Variant variant, PreemptionPoints points)
 
     /** The other delays if {@code exhaustive}, and else a sample of them. */
     IntStream otherDelays(boolean exhaustive) {
-        return points.second(exhaustive ? Integer.MAX_VALUE : sampleSize());
+        return points.otherDelays(exhaustive ? Integer.MAX_VALUE : sampleSize());
     }
 
     boolean sampleHasEveryInstruction() {

@@ -117,11 +117,11 @@ public final class AddressSpace {
             after = after == null ? null : step.predict(after);
         }
         if (after == null) {
-            return memory.unchecked()
-                    ? null
-                    : replaying(
-                            memory.setup().with(Arg.UNCHECKED, true),
-                            program(furtherCalls).calls());
+            if (memory.unchecked()) {
+                return null;
+            }
+            Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
+            return replaying(uncheckedSetup, program(furtherCalls).calls());
         }
         AddressSpace next = new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
         return next.processes().isEmpty() ? null : next;
@@ -287,19 +287,19 @@ public final class AddressSpace {
      * the observed pages, and those calls whose effect no observation shows.
      */
     public String key(List<PageState> pages) {
-        return Digest.of(List.of(
-                        windows().stream()
-                                .flatMap(window -> samples(window).stream())
-                                .map(this::vma)
-                                .toList(),
-                        pages.stream().map(page -> page.abstracted().hashCode()).toList(),
-                        calls.stream()
-                                .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))
-                                .map(Call::toString)
-                                .distinct()
-                                .sorted()
-                                .toList())
-                .toString());
+        List<Vma> vmas = windows().stream()
+                .flatMap(window -> samples(window).stream())
+                .map(this::vma)
+                .toList();
+        List<Integer> pageHashes =
+                pages.stream().map(page -> page.abstracted().hashCode()).toList();
+        List<String> unobservableCalls = calls.stream()
+                .filter(call -> CallTable.row(call.type()).has(CallRow.Flag.UNOBSERVABLE))
+                .map(Call::toString)
+                .distinct()
+                .sorted()
+                .toList();
+        return Digest.of(List.of(vmas, pageHashes, unobservableCalls).toString());
     }
 
     /**
@@ -308,9 +308,9 @@ public final class AddressSpace {
      */
     public List<Call> observation(boolean withCounters) {
         CallType last = calls.get(calls.size() - 1).type();
-        // While direct I/O waits for the disk, the scheduler decides how far the swap device gets.
-        List<Call> observing =
-                new ArrayList<>(last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE ? awaitIo() : List.of());
+        // How far swap I/O gets during direct I/O depends on the scheduler, so the observation waits for its end.
+        boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
+        List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
         windows().forEach(window -> observing.add(on(Call.of(CallType.OBSERVE), window)));
         if (withCounters) {
             observing.addAll(awaitIo());
@@ -438,7 +438,9 @@ public final class AddressSpace {
             ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
             evicting.addAll(awaitIo());
             // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
-            if ((memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM)) && kernel.has(Feature.MEMCG)) {
+            // Only a reclaim of the whole cgroup removes such a page.
+            boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
+            if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
                 Call age = byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs");
                 int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
                 Call reclaim = byFirstProcess(CallType.RECLAIM).with(Arg.LEN, pages);

@@ -171,7 +171,8 @@ final class CoveringArray {
     }
 
     /**
-     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base {@link #VALUE_COUNT}.
+     * Numbers a combination: the ids of its values, in ascending order, are three digits to the base
+     * {@link #VALUE_COUNT}.
      */
     private static int encode(int a, int b, int c) {
         int smallest = Math.min(a, Math.min(b, c));

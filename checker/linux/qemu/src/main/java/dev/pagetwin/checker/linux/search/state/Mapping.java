@@ -46,8 +46,9 @@ record Mapping(Call setup, Call mmap, List<Integer> windows) {
                 mmap = mmap.with(arg, pair[1]);
             }
         }
-        // A long range has the same size with every page size, so that it fits into the guest.
-        int pages = mmap.len() > 1 ? mmap.len() * SMALLEST_PAGE_SIZE / kernel.pageSize() : folioPages(kernel, setup);
+        // An explicit length is in units of 4 KB on every kernel, so that the range always fits into the guest.
+        boolean hasExplicitLength = mmap.len() > 1;
+        int pages = hasExplicitLength ? mmap.len() * SMALLEST_PAGE_SIZE / kernel.pageSize() : folioPages(kernel, setup);
         List<Integer> windows = windows(setup, mmap, pages);
         return new Mapping(
                 setup.with(Arg.PAGES, Math.min(Arg.PAGES.max(), windows.get(windows.size() - 1) + pages))

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class StartStates {
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
-    
+
     /** Rules out a value in each state in which all of the conditions hold. */
     private record Conflict(List<Condition> conditions) {
         static final Conflict ALWAYS = new Conflict(List.of());
@@ -78,7 +78,7 @@ public final class StartStates {
             Mapping mapping = mappings.get(other.id());
             if (!settingsAreCompatible(kernel, value, other)
                     || lacksAnyCall(kernel, new Program(mapping.setup(), calls))
-                    || needsTwoPages && mapping.size() < 2) {
+                    || (needsTwoPages && mapping.size() < 2)) {
                 incompatible.add(other);
             }
         }

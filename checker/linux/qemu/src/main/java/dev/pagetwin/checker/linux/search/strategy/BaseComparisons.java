@@ -19,7 +19,7 @@ final class BaseComparisons extends VisitSource {
 
     BaseComparisons(VisitPlanner planner) {
         super(planner);
-        boolean hasBase = planner.corpus().kernels().compared();
+        boolean hasBase = planner.corpus().kernels().hasBase();
         this.queue = CorpusQueue.once(planner.corpus(), transition -> hasBase && needsComparison(transition));
     }
 

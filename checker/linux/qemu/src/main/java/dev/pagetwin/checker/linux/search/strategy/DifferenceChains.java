@@ -93,7 +93,7 @@ final class DifferenceChains extends VisitSource {
             tries.takeLeastTried(otherValues, STATES_PER_JOB - 1).forEach(value -> changes.add(List.of(value)));
             List<Move> earlier = state.depth() == 0 ? List.of() : state.before().moves();
             for (List<Value> values : changes) {
-                StartState start = corpus.valid().vary(state.start(), values);
+                StartState start = corpus.validStartStates().vary(state.start(), values);
                 if (start != null) {
                     plans.add(new Plan(new State(start, earlier), List.of(state.last()), Checks.FOLLOW));
                 }
@@ -130,7 +130,7 @@ final class DifferenceChains extends VisitSource {
         }
         List<Move> acting = dice.shuffled(alphabet.all());
         acting.retainAll(differingStates.actingOn(candidate.differing()));
-        for (List<Move> moves : List.of(acting, changing, planner.offer(alphabet.all()))) {
+        for (List<Move> moves : List.of(acting, changing, planner.shuffleAndThinOut(alphabet.all()))) {
             List<Move> untried =
                     moves.stream().filter(move -> !planned.contains(move)).toList();
             if (!untried.isEmpty()) {
@@ -171,7 +171,7 @@ final class DifferenceChains extends VisitSource {
      */
     @Override
     long stepsPerJob() {
-        return 15 * SearchBudget.JOB;
+        return 15 * SearchBudget.STEPS_PER_JOB;
     }
 
     @Override

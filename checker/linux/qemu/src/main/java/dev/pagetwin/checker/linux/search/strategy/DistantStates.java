@@ -55,10 +55,10 @@ final class DistantStates extends VisitSource {
 
     @Override
     List<Plan> plans() {
-        if (endsAtPatch && corpus.hit()) {
+        if (endsAtPatch && corpus.plainCallRanPatch()) {
             return List.of();
         }
-        boolean undirected = !corpus.kernels().directed() || corpus.entries().isEmpty();
+        boolean undirected = !corpus.kernels().hasChangedCode() || corpus.entries().isEmpty();
         if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.FAR ? 2 : 10)) {
             return List.of(anyCallsIn(new State(nextStart())));
         }

@@ -23,7 +23,7 @@ import java.util.Set;
  * {@code depth} moves.
  */
 final class EveryCall extends VisitSource {
-    /** States with the same start and the same {@link JobResult.Made#key} count as one. */
+    /** States with the same start and the same {@link JobResult.TestedTransition#key} count as one. */
     private record StateKey(StartState start, String observed) {}
 
     private final int depth;
@@ -55,7 +55,7 @@ final class EveryCall extends VisitSource {
         rest.removeAll(needKey);
         return List.of(
                 new Plan(state, needKey, Checks.COMPARE),
-                new Plan(state, rest, corpus.kernels().directed() ? Checks.COMPARE_DIRECTED : Checks.COMPARE));
+                new Plan(state, rest, corpus.kernels().hasChangedCode() ? Checks.COMPARE_DIRECTED : Checks.COMPARE));
     }
 
     @Override
@@ -66,7 +66,7 @@ final class EveryCall extends VisitSource {
     @Override
     public void learn(Job job, JobResult result) {
         super.learn(job, result);
-        for (JobResult.Made tested : result.transitions()) {
+        for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
             if (buildsState(transition)) {
                 boolean isNew = reached.add(new StateKey(transition.from().start(), tested.key()));

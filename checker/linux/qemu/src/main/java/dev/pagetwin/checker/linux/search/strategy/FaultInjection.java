@@ -46,7 +46,7 @@ public final class FaultInjection implements Source {
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
     private static final int KILLS_PER_SWEEP = 4;
-    private static final int SWEEP_STEPS = 4 * SearchBudget.JOB;
+    private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
     /** The kinds of injected failure, in the order of a transition's turns. */
     enum Injection {
@@ -112,7 +112,7 @@ public final class FaultInjection implements Source {
         Move move = transition.move();
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
-        StartState fallible = corpus.valid().vary(from.start(), wanted);
+        StartState fallible = corpus.validStartStates().vary(from.start(), wanted);
         return switch (injection) {
             case ALLOCATION_OR_IO -> sweep(fallible == null ? from : new State(fallible, from.moves()), move);
             // The fork leaves a process alive that can read the pages back.
@@ -145,7 +145,7 @@ public final class FaultInjection implements Source {
 
         private void failEachInTurn(Worker worker, Visit visit) {
             int alreadyFailed = move.call().get(Arg.FAIL_NTH);
-            for (int nth = alreadyFailed + 1; nth <= alreadyFailed + MAX_FAILURES_PER_SWEEP && !worker.spent(SWEEP_STEPS); nth++) {
+            for (int nth = alreadyFailed + 1; nth <= alreadyFailed + MAX_FAILURES_PER_SWEEP && !worker.hasSpent(SWEEP_STEPS); nth++) {
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -161,7 +161,7 @@ public final class FaultInjection implements Source {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
             Dice dice = new Dice(seed);
-            for (int i = 0; profile != null && i < KILLS_PER_SWEEP && !worker.spent(SearchBudget.JOB); i++) {
+            for (int i = 0; profile != null && i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB); i++) {
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);

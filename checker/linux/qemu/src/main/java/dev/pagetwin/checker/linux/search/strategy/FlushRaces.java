@@ -71,7 +71,7 @@ final class FlushRaces implements Source {
         List<State> states = new ArrayList<>();
         for (String size : sizes) {
             State plain = State.parse("folio=" + size);
-            if (planner.corpus().valid().contains(plain.start())
+            if (planner.corpus().validStartStates().contains(plain.start())
                     && !planner.dice().oneIn(6)) {
                 states.add(plain);
             }
@@ -115,7 +115,7 @@ final class FlushRaces implements Source {
             Profile profile = worker.profile(race.path(), testedCall);
             boolean lastResort = state.equals(states.get(states.size() - 1))
                     && space.place(variant).equals(space.place(move));
-            if (profile == null || !lastResort && worker.kernels().directed() && !profile.runsPatch()) {
+            if (profile == null || !lastResort && worker.kernels().hasChangedCode() && !profile.runsPatch()) {
                 return false;
             }
             runSchedules(worker, state, race, Race.of(space, CPUS, List.of(partnerCall, testedCall)), profile);
@@ -132,7 +132,7 @@ final class FlushRaces implements Source {
         private void runSchedules(Worker worker, State state, Race race, @Nullable Race swapped, Profile profile) {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
-            for (int i = 0; i < SCHEDULES && !worker.spent(RaceRunner.JOB_STEPS); i++) {
+            for (int i = 0; i < SCHEDULES && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
                 Race timed = i == SWAPPED_SCHEDULE && swapped != null
                         ? swapped
                         : race.at(profile.drawBeforePatch(dice) - worker.latency(CPUS), 0);

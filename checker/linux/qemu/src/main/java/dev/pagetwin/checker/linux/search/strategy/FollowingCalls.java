@@ -45,7 +45,7 @@ final class FollowingCalls extends VisitSource {
 
     /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
-        List<Move> offered = planner.offer(planner.alphabet(transition.from()).all());
+        List<Move> offered = planner.shuffleAndThinOut(planner.alphabet(transition.from()).all());
         if (!transition.idle()) {
             return offered.stream()
                     .filter(move -> move.type() == transition.move().type())
@@ -75,8 +75,8 @@ final class FollowingCalls extends VisitSource {
                 triedBuildersByPath.computeIfAbsent(transition.reach().path(), absent -> new TryCounts<>());
         List<Move> moves = new ArrayList<>(List.of(transition.move()));
         moves.addAll(planner.movesReachingPatch(after, SEVERAL_CALLS));
-        moves.addAll(tries.takeLeastTried(planner.offer(alphabet.builders()), SEVERAL_CALLS));
-        moves.addAll(planner.offer(alphabet.all(), MANY_CALLS));
+        moves.addAll(tries.takeLeastTried(planner.shuffleAndThinOut(alphabet.builders()), SEVERAL_CALLS));
+        moves.addAll(planner.shuffleAndThinOut(alphabet.all(), MANY_CALLS));
         return planner.plan(after, moves, transition.ranPatch() ? Checks.READ_BACK : Checks.DIRECTED);
     }
 }

@@ -78,7 +78,7 @@ final class ManySchedules implements Source {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, from, dice);
             for (Move partner : partners) {
-                for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.spent(RaceRunner.JOB_STEPS); i++) {
+                for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
                     Race race = drawRace(space, partner, dice);
                     // A failure ends the job, since a bug of the base would fail in many schedules.
                     if (race != null && !runner.runRandomSchedule(race)) {

@@ -130,10 +130,10 @@ final class ManyStates implements Source {
         CallOnFolio call = CallOnFolio.of(transition);
         List<Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
-        candidates.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(transition, value));
+        candidates.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
         while (!candidates.isEmpty()) {
             Value value = triedValues.takeLeastTried(candidates, 1).get(0);
-            StartState varied = corpus.valid().vary(start, List.of(call.backing(), call.folio(), value));
+            StartState varied = corpus.validStartStates().vary(start, List.of(call.backing(), call.folio(), value));
             if (varied != null) {
                 return varied;
             }
@@ -173,11 +173,11 @@ final class ManyStates implements Source {
         }
 
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
-            long limit = worker.steps() + SearchBudget.JOB;
+            long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
             Call testedCall = RaceRunner.forThread(space.place(target.move), 0);
             for (Move partner : target.partners) {
-                if (worker.spent(limit)) {
+                if (worker.hasSpent(limit)) {
                     return;
                 }
                 Call partnerCall = RaceRunner.forThread(space.place(partner), 1);

@@ -54,7 +54,7 @@ final class PlainFolios extends VisitSource {
     private Set<State> plainStates(CallOnFolio call) {
         Set<State> states = new LinkedHashSet<>();
         for (StartState plain : PLAIN_STATES) {
-            StartState start = corpus.valid().vary(plain, List.of(call.backing(), call.folio()));
+            StartState start = corpus.validStartStates().vary(plain, List.of(call.backing(), call.folio()));
             if (start != null) {
                 states.add(new State(start));
             }
@@ -65,6 +65,6 @@ final class PlainFolios extends VisitSource {
     /** Each call gets only one job, which should get through its flags. */
     @Override
     long stepsPerJob() {
-        return 4 * SearchBudget.JOB;
+        return 4 * SearchBudget.STEPS_PER_JOB;
     }
 }

@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record RaceRunner(Worker worker, State state, Dice dice) {
     /** A job of races starts no further schedule after this many steps. */
-    static final int JOB_STEPS = 2 * SearchBudget.JOB;
+    static final int JOB_STEPS = 2 * SearchBudget.STEPS_PER_JOB;
 
     /** Reclaim needs several passes before it takes a page that was just written. */
     private static final int RECLAIM_MICROSECONDS = 800;
@@ -103,7 +103,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         Patch patch = worker.kernels().patch();
         Code code = outcome.trace().code(race.first(), last);
         Reach reach = Reach.of(patch, code, outcome.trace().branches(race.first(), last));
-        Code relevant = worker.kernels().directed() ? code.within(patch.functions()) : code;
+        Code relevant = worker.kernels().hasChangedCode() ? code.within(patch.functions()) : code;
         worker.result().schedules().add(new Schedule(state, race, reach, relevant, interrupted.length()));
     }
 }

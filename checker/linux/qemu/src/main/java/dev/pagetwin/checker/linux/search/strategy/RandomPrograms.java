@@ -94,7 +94,7 @@ public final class RandomPrograms implements Source {
         // All programs get the same swap device: the first use of each looks like a leak, which is costly to refute.
         List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
         from.replaceAll(state -> new State(
-                Objects.requireNonNullElse(corpus.valid().vary(state.start(), device), state.start()), state.moves()));
+                Objects.requireNonNullElse(corpus.validStartStates().vary(state.start(), device), state.start()), state.moves()));
         // Programs with zswap come last: once it has been on, the kernel reads no large folio from swap.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
@@ -117,7 +117,7 @@ public final class RandomPrograms implements Source {
                     new State(afterCall.start(), earlier.subList(Math.max(0, earlier.size() - kept), earlier.size()));
             plans.add(new Visit.Plan(state, List.of(afterCall.last()), Visit.Checks.DIRECTED));
         }
-        return new Visit.Batch(List.copyOf(plans), SearchBudget.JOB);
+        return new Visit.Batch(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
 
     /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
@@ -164,7 +164,7 @@ public final class RandomPrograms implements Source {
             for (int call = start.calls + 1; call <= outcome.judged(); call++) {
                 state = state.then(Move.of(outcome.program().calls().get(call - 1), CallTable.Part.GIVEN));
                 Code code = outcome.trace().code(call, call);
-                if (worker.kernels().directed()) {
+                if (worker.kernels().hasChangedCode()) {
                     code = code.within(worker.kernels().patch().functions());
                 }
                 if (!code.isEmpty()) {

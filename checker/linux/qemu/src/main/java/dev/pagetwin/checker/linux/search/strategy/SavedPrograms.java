@@ -66,7 +66,7 @@ public final class SavedPrograms implements Source {
                 executed.clear();
                 Replayer.Result result =
                         replayer.replay(inputs.get(i), worker.kernels().patch().functions());
-                Code code = worker.kernels().directed() ? Code.NONE : Code.of(executed);
+                Code code = worker.kernels().hasChangedCode() ? Code.NONE : Code.of(executed);
                 String name = inputs.get(i).name();
                 worker.result().replayed().add(new JobResult.Replayed(name, result.end(), result.message(), code));
                 result.failures().forEach(finding -> worker.result().failures().add(new JobResult.Failed(finding)));

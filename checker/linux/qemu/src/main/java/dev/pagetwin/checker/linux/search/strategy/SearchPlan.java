@@ -127,7 +127,7 @@ public record SearchPlan(
                 .add(1, TransitionLeakChecks.unlimited(visits));
         List<Share> shares = new ArrayList<>();
         shares.add(new Share(Strategy.DIRECTED, 48, everyCall));
-        if (corpus.kernels().directed()) {
+        if (corpus.kernels().hasChangedCode()) {
             shares.add(new Share(Strategy.FAULT_INJECTION, 10, faultInjection()));
         }
         return shares;
@@ -142,6 +142,6 @@ public record SearchPlan(
     /** Whether a strategy runs in a check: it is chosen, or it finds the transitions for one that is. */
     public static boolean runs(Strategy strategy, Set<Strategy> chosen) {
         return chosen.contains(strategy)
-                || strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS);
+                || (strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS));
     }
 }

@@ -159,16 +159,21 @@ public final class SlowPaths implements Source {
     private Set<StartState> statesWithTags() {
         List<Dimension.Value> values = new ArrayList<>();
         DIMENSIONS.forEach(name -> values.addAll(valuesOfSameDimension(StartState.DEFAULT.get(name))));
-        values.sort(Comparator.comparingInt(
-                value -> valuesOfSameDimension(value).size() - valuesOfSameDimension(value).indexOf(value)));
+        values.sort(Comparator.comparingInt(SlowPaths::positionFromEnd));
         Set<StartState> states = new LinkedHashSet<>();
         for (Dimension.Value value : values) {
-            StartState state = corpus.valid().vary(StartState.DEFAULT, List.of(value));
+            StartState state = corpus.validStartStates().vary(StartState.DEFAULT, List.of(value));
             if (state != null && (!state.is("tags=none") || state.is("guest=tagging"))) {
                 states.add(state);
             }
         }
         return states;
+    }
+
+    /** Returns 1 for the last value of a dimension, 2 for the one before it, and so on. */
+    private static int positionFromEnd(Dimension.Value value) {
+        List<Dimension.Value> values = valuesOfSameDimension(value);
+        return values.size() - values.indexOf(value);
     }
 
     private static List<Dimension.Value> valuesOfSameDimension(Dimension.Value value) {
@@ -199,7 +204,7 @@ public final class SlowPaths implements Source {
     }
 
     private @Nullable Program withGiganticPage(State state) {
-        StartState singlePage = corpus.valid().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
+        StartState singlePage = corpus.validStartStates().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
         if (singlePage == null) {
             return null;
         }

@@ -33,7 +33,7 @@ final class VariedStates extends VisitSource {
         this.queue = CorpusQueue.repeating(
                 planner.corpus(),
                 transition -> transition.plain()
-                        || (transition.ranPatch() && !planner.corpus().hit()));
+                        || (transition.ranPatch() && !planner.corpus().plainCallRanPatch()));
     }
 
     @Override

@@ -82,7 +82,7 @@ final class VisitPlanner {
     Plan plan(State state, List<Move> moves, Checks wanted) {
         List<Move> newMoves = moves.stream()
                 .distinct()
-                .filter(move -> !corpus.made(state, move))
+                .filter(move -> !corpus.hasMade(state, move))
                 .toList();
         return new Plan(state, newMoves, adjustChecks(wanted));
     }
@@ -95,11 +95,11 @@ final class VisitPlanner {
         if (corpus.indexing()) {
             return Checks.DIRECTED;
         }
-        if (!corpus.kernels().directed()) {
+        if (!corpus.kernels().hasChangedCode()) {
             return Checks.READ_BACK;
         }
         // A patch that no call runs may have changed the data that all calls work on.
-        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.hit();
+        boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.plainCallRanPatch();
         return patchIsUnreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
     }
 
@@ -142,7 +142,7 @@ final class VisitPlanner {
         Move move = transition.move();
         plans.add(plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), Checks.DIRECTED));
         for (Value value : chosen) {
-            StartState varied = corpus.valid().vary(start, List.of(value));
+            StartState varied = corpus.validStartStates().vary(start, List.of(value));
             if (varied != null) {
                 plans.add(repeatIn(new State(varied, transition.from().moves()), transition));
             }
@@ -179,12 +179,12 @@ final class VisitPlanner {
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
         List<Value> adoptedValues = dice.shuffled(target.values());
-        adoptedValues.removeIf(value -> dice.below(100) >= 100 * corpus.keepsPath(transition, value));
+        adoptedValues.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
         List<Value> keptValues = new ArrayList<>(start.values());
         keptValues.removeIf(value -> adoptedValues.contains(target.values().get(value.dimension())));
         for (Value value : adoptedValues) {
             keptValues.add(value);
-            StartState varied = corpus.valid().vary(start, keptValues);
+            StartState varied = corpus.validStartStates().vary(start, keptValues);
             if (varied == null) {
                 keptValues.remove(value);
             } else {
@@ -198,7 +198,7 @@ final class VisitPlanner {
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || corpus.hit() && !dice.oneIn(4);
+        boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || (corpus.plainCallRanPatch() && !dice.oneIn(4));
         Distance limit = hitsOnly ? Distance.HIT : Distance.NEAR;
         return leastTriedMoves(state, move -> corpus.distance(move).compareTo(limit) <= 0, count);
     }
@@ -210,12 +210,12 @@ final class VisitPlanner {
     List<Move> leastTriedMoves(State state, Predicate<Move> wanted, int count) {
         record Rated(Move move, double novelty) {}
         List<Move> candidates =
-                offer(alphabet(state).all().stream().filter(wanted).toList());
+                shuffleAndThinOut(alphabet(state).all().stream().filter(wanted).toList());
         List<Move> chosen = candidates.stream()
                 .map(move -> new Rated(move, noveltyOf(move, state.start())))
                 .sorted(Comparator.comparingDouble(Rated::novelty).reversed())
                 .map(Rated::move)
-                .filter(move -> !corpus.made(state, move))
+                .filter(move -> !corpus.hasMade(state, move))
                 .limit(count)
                 .toList();
         for (Move move : chosen) {
@@ -245,14 +245,14 @@ final class VisitPlanner {
     }
 
     /** Returns the moves in a random order, without most of the slow ones. */
-    List<Move> offer(List<Move> moves) {
+    List<Move> shuffleAndThinOut(List<Move> moves) {
         List<Move> offered = dice.shuffled(moves);
         offered.removeIf(move -> move.has(CallRow.Flag.SLOW) && !dice.oneIn(SLOWDOWN));
         return offered;
     }
 
     /** Returns up to {@code count} random moves, of which few are slow. */
-    List<Move> offer(List<Move> moves, int count) {
-        return offer(moves).stream().limit(count).toList();
+    List<Move> shuffleAndThinOut(List<Move> moves, int count) {
+        return shuffleAndThinOut(moves).stream().limit(count).toList();
     }
 }

@@ -38,7 +38,7 @@ abstract class VisitSource implements Source {
 
     /** The steps that the visits of one job share. */
     long stepsPerJob() {
-        return SearchBudget.JOB;
+        return SearchBudget.STEPS_PER_JOB;
     }
 
     @Override

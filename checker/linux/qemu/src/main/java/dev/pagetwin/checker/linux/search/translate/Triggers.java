@@ -163,7 +163,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         for (Range range : mappings) {
             script.add(script.on(CallType.PAGEOUT, range));
         }
-        if (mappings.size() != 1 || script.asynchronous() && action.find(Reclaim.Drop.class) != null) {
+        if (mappings.size() != 1 || (script.asynchronous() && action.find(Reclaim.Drop.class) != null)) {
             script.reclaimAll();
         }
         for (Range range : mappings) {

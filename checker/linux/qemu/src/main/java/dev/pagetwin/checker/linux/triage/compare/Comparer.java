@@ -32,7 +32,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         patched.close();
         base.close();
         Visit.Plan plan = new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE);
-        JobResult result = worker.run(new Visit.Batch(List.of(plan), SearchBudget.JOB));
+        JobResult result = worker.run(new Visit.Batch(List.of(plan), SearchBudget.STEPS_PER_JOB));
         failures.addAll(result.failures());
         return result;
     }
@@ -42,12 +42,12 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         Transition simplest = example;
         for (Dimension.Value value : StartState.DEFAULT.values()) {
             State from = simplest.from();
-            StartState start = corpus.valid().vary(from.start(), List.of(value));
+            StartState start = corpus.validStartStates().vary(from.start(), List.of(value));
             if (start == null
                     || start.unusual().size() >= from.start().unusual().size()) {
                 continue;
             }
-            for (JobResult.Made tested :
+            for (JobResult.TestedTransition tested :
                     compare(new State(start, from.moves()), simplest.move()).transitions()) {
                 if (Change.find(tested.transition().differences(), observable).isPresent()) {
                     simplest = tested.transition();
@@ -59,7 +59,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
 
     /** The differences of a transition that are no noise. */
     List<Difference> confirm(Transition transition) {
-        Reruns reruns = new Reruns(this, transition, Visit.compared(transition.space(features())));
+        Reruns reruns = new Reruns(this, transition, Visit.comparisonProgram(transition.space(features())));
         return transition.differences().stream().filter(reruns::confirms).toList();
     }
 }

@@ -122,7 +122,7 @@ class StrategiesTest {
 
     @Test
     void aRandomCallThatReachesThePatchJoinsTheCorpus() {
-        FakeSearch search = search("").until(running -> running.corpus.hit()).check(FakeSearch.AMPLE, Strategy.RANDOM);
+        FakeSearch search = search("").until(running -> running.corpus.plainCallRanPatch()).check(FakeSearch.AMPLE, Strategy.RANDOM);
         assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
     }
 
@@ -171,7 +171,7 @@ class StrategiesTest {
                         .isEqualTo(promise.programs().stream()
                                 .filter(program -> !program.uses(Arg.RAM)
                                         && (!promise.needsBase()
-                                                || search("").corpus.kernels().compared()))
+                                                || search("").corpus.kernels().hasBase()))
                                 .mapToLong(program -> program.calls().size())
                                 .sum()));
         assertThat(promises("warning made_up on mte.pointer").blamed().failure().title())
