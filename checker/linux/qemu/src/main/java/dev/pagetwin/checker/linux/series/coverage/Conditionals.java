@@ -48,8 +48,8 @@ record Conditionals(List<Arm> arms) {
         List<Formula> earlierArmsFail = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
             Truth condition = Formula.parse(arm.condition(), true).evaluate(options);
-            Truth built =
-                    code.get(arm.first(), arm.last()).isEmpty() ? earlierArmBuilt.not().and(condition) : Truth.YES;
+            boolean hasCode = !code.get(arm.first(), arm.last()).isEmpty();
+            Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(condition);
             List<Formula> guard = new ArrayList<>(earlierArmsFail);
             guard.add(Formula.parse(arm.condition(), true));
             Reason absence = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
@@ -74,6 +74,7 @@ record Conditionals(List<Arm> arms) {
         if (lacking.isPresent() && !lacking.get().isEmpty()) {
             return Reason.of(Reason.Kind.OPTION, lacking.get());
         }
+        // An empty optional means that the arm needs an option to be off that is on, as an #else does.
         return Reason.of(fallback || lacking.isEmpty() ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 

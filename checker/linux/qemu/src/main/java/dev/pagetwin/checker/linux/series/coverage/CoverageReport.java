@@ -99,8 +99,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      */
     public List<String> places(Status status) {
         List<String> places = new ArrayList<>();
-        for (List<ChangedLine> lines :
-                group(line -> line.status() == status, line -> line.reason().text())) {
+        Collection<List<ChangedLine>> linesByReason = group(line -> line.status() == status, line -> line.reason().text());
+        for (List<ChangedLine> lines : linesByReason) {
             String reason = status == Status.FOLDED
                     ? status.text()
                     : lines.get(0).reason().text();
@@ -127,6 +127,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Collection<List<ChangedLine>> linesByFunction =
                 group(ChangedLine::ran, line -> line.file() + ":" + line.function());
         Collection<List<ChangedLine>> functions = functions(ChangedLine::ran);
+        // Unlike "functions", "linesByFunction" also has groups for the lines outside any function.
         if (linesByFunction.size() <= FEW_FUNCTIONS || functions.isEmpty()) {
             return linesByFunction.stream()
                     .map(CoverageReport::locationInFunction)

@@ -119,6 +119,7 @@ public final class DeletedLines {
         for (int i = 0; i < report.hunks().size(); i++) {
             HunkCoverage hunk = report.hunks().get(i);
             HunkCoverage oldHunk = ofBase.hunks().get(i);
+            // If the reversed hunk only deletes, the series' hunk only adds, and has no deleted lines.
             hunks.add(oldHunk.deletion() ? hunk : hunk.withDeleted(countedAsDeleted(oldHunk.lines())));
         }
         List<Gap> gaps = new ArrayList<>();

@@ -73,6 +73,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
     private static @Nullable Kind kindOfMacro(SourceFile file, Token macro) {
         String word = macro.text();
         if (SYSFS.matcher(word).matches()) {
+            // A sysfs attribute is declared outside functions.
             return file.functionAt(macro.line()).isEmpty() ? Kind.SYSFS : null;
         }
         if (PROC.matcher(word).matches()) {

@@ -155,14 +155,18 @@ final class Knobs {
 
     /** Returns the names through which code can test a knob, in the three steps of the class comment. */
     private Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writers) {
-        Set<String> state = new HashSet<>(
-                Unit.names(declaration.words().subList(1, declaration.words().size())));
-        // A handler may leave the work to a setter.
-        Stream<SourceFunction> setters =
-                newFunctions().filter(setter -> writers.stream().anyMatch(writer -> writer.mentions(setter.name())));
-        Stream.concat(writers.stream(), setters)
-                .flatMap(function -> function.body().stream())
-                .forEach(unit -> state.addAll(namesWrittenBy(unit)));
+        List<String> arguments = declaration.words().subList(1, declaration.words().size());
+        Set<String> state = new HashSet<>(Unit.names(arguments));
+        // A handler may leave the store to a new function that it calls.
+        List<SourceFunction> storingFunctions = new ArrayList<>(writers);
+        for (SourceFunction setter : newFunctions().toList()) {
+            if (writers.stream().anyMatch(writer -> writer.mentions(setter.name()))) {
+                storingFunctions.add(setter);
+            }
+        }
+        for (SourceFunction function : storingFunctions) {
+            function.body().forEach(unit -> state.addAll(namesWrittenBy(unit)));
+        }
         state.retainAll(newNames);
         boolean grew = !state.isEmpty();
         while (grew) {

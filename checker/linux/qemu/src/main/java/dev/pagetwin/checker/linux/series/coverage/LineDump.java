@@ -144,7 +144,9 @@ final class LineDump {
         } else if (addressColumn > 0) {
             String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
             int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
-            long start = Long.parseUnsignedLong(line, addressColumn + " 0x".length(), line.indexOf(' ', addressColumn + 1), 16);
+            int digitsStart = addressColumn + " 0x".length();
+            int digitsEnd = line.indexOf(' ', addressColumn + 1);
+            long start = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
             rows.add(LineTable.row(number, start));
             if (needsCalls) {
                 statements.add(start);

@@ -80,14 +80,14 @@ public final class Stacks {
     public String withLines(String report) {
         try {
             Map<Integer, Long> addresses = frameAddresses(report);
-            Map<Long, List<Source>> sources = sources(addresses.values());
+            Map<Long, List<Source>> sources = sourceChains(addresses.values());
             StringBuilder annotated = new StringBuilder();
             Matcher frame = FRAME.matcher(report);
             while (frame.find()) {
                 Long address = addresses.get(frame.start());
-                List<Source> inlined = address == null ? null : sources.get(address);
-                if (inlined != null) {
-                    frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, inlined)));
+                List<Source> chain = address == null ? null : sources.get(address);
+                if (chain != null) {
+                    frame.appendReplacement(annotated, Matcher.quoteReplacement(annotate(frame, chain)));
                 }
             }
             return frame.appendTail(annotated).toString();
@@ -106,7 +106,7 @@ public final class Stacks {
         Map<Integer, Long> addresses = new HashMap<>();
         Matcher frame = FRAME.matcher(report);
         while (frame.find()) {
-            List<Symbol> candidates = candidates(frame);
+            List<Symbol> candidates = candidateFunctions(frame);
             if (candidates.size() == 1) {
                 long address = candidates.get(0).address + hex(frame, "offset");
                 // arm64 marks the program counter of an exception with (P).
@@ -120,7 +120,7 @@ public final class Stacks {
     }
 
     /** Returns the functions that a frame may be in. The size tells static functions of one name apart. */
-    private List<Symbol> candidates(Matcher frame) {
+    private List<Symbol> candidateFunctions(Matcher frame) {
         List<Symbol> named = symbols().getOrDefault(group(frame, "symbol"), List.of());
         if (named.size() < 2 || frame.group("size") == null) {
             return named;
@@ -134,14 +134,14 @@ public final class Stacks {
      * Returns a frame with its file and line. Above it goes one line for each inlined function, unless the frame is the
      * value of a register.
      */
-    private static String annotate(Matcher frame, List<Source> inlined) {
+    private static String annotate(Matcher frame, List<Source> chain) {
         StringBuilder text = new StringBuilder();
         if (frame.group("register") == null) {
-            for (Source source : inlined.subList(0, inlined.size() - 1)) {
+            for (Source source : chain.subList(0, chain.size() - 1)) {
                 text.append(group(frame, "prefix") + source.function + " " + source.line + " [inline]\n");
             }
         }
-        return text + frame.group() + " " + outermost(inlined);
+        return text + frame.group() + " " + outermost(chain);
     }
 
     /**
@@ -160,7 +160,7 @@ public final class Stacks {
             }
         }
         Map<Integer, List<SourceLine>> lines = new HashMap<>();
-        for (Map.Entry<Long, List<Source>> branch : sources(branches).entrySet()) {
+        for (Map.Entry<Long, List<Source>> branch : sourceChains(branches).entrySet()) {
             List<SourceLine> chain = branch.getValue().stream().map(Source::line).toList();
             lines.put(Trace.instruction(branch.getKey()), chain);
         }
@@ -186,14 +186,15 @@ public final class Stacks {
     }
 
     /**
-     * Names the first of some instructions that is in a C file of mm or of a file system.
+     * Goes through some instructions in order, and names the first source line that is in a C file of memory management
+     * or of a file system.
      *
      * @return a place such as {@code mm/rmap.c:12 in try_to_unmap_one()}; empty if there is none
      * @throws SetupException if nm or addr2line fails
      */
     public String firstInMm(List<Integer> instructions) {
         List<Long> addresses = instructions.stream().map(this::addressOf).toList();
-        Map<Long, List<Source>> sources = sources(addresses);
+        Map<Long, List<Source>> sources = sourceChains(addresses);
         for (long address : addresses) {
             for (Source source : sources.getOrDefault(address, List.of())) {
                 if (MM_FILE.matcher(source.line.path()).matches()) {
@@ -205,7 +206,8 @@ public final class Stacks {
     }
 
     /**
-     * The source files of some functions, by their first instructions. A function without line numbers is left out.
+     * Returns the source file of each of some functions, by the function's first instruction. A function without line
+     * numbers is left out.
      *
      * @throws SetupException if nm or addr2line fails
      */
@@ -215,9 +217,9 @@ public final class Stacks {
                 .filter(address -> functionStarts.contains(Trace.instruction(address)))
                 .toList();
         Map<Integer, String> files = new HashMap<>();
-        sources(addresses)
-                .forEach((address, inlined) ->
-                        files.put(Trace.instruction(address), outermost(inlined).path()));
+        for (Map.Entry<Long, List<Source>> function : sourceChains(addresses).entrySet()) {
+            files.put(Trace.instruction(function.getKey()), outermost(function.getValue()).path());
+        }
         return files;
     }
 
@@ -230,7 +232,7 @@ public final class Stacks {
      * @throws SetupException if addr2line fails
      */
     Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
-        Map<Long, List<Source>> sources = sources(statements);
+        Map<Long, List<Source>> sources = sourceChains(statements);
         Map<SourceLine, List<Long>> starts = new HashMap<>();
         List<Source> previousCalls = List.of();
         for (long address : statements) {
@@ -247,8 +249,8 @@ public final class Stacks {
         return starts;
     }
 
-    private static SourceLine outermost(List<Source> inlined) {
-        return inlined.get(inlined.size() - 1).line;
+    private static SourceLine outermost(List<Source> chain) {
+        return chain.get(chain.size() - 1).line;
     }
 
     private long addressOf(int instruction) {
@@ -283,8 +285,8 @@ public final class Stacks {
         return symbols;
     }
 
-    /** For each address, the function that has it and the functions that this is inlined into, innermost first. */
-    private Map<Long, List<Source>> sources(Collection<Long> addresses) {
+    /** Looks up addresses with addr2line, and returns the chain of sources of each, innermost first. */
+    private Map<Long, List<Source>> sourceChains(Collection<Long> addresses) {
         List<String> hexAddresses =
                 addresses.stream().distinct().map(Long::toHexString).toList();
         Map<Long, List<Source>> sources = new HashMap<>();

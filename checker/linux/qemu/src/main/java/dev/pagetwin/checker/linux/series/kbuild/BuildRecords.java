@@ -40,9 +40,9 @@ record BuildRecords(Workspace workspace) {
                         .objects()
                         .relativize(KbuildTarget.owning(file).file())
                         .toString();
-                if (!target.endsWith(".o")
-                        || linked.contains(target)
-                        || LINKED_APART.matcher(target).find()) {
+                boolean isLinked = linked.contains(target) || LINKED_APART.matcher(target).find();
+                // Other targets than objects are generated files, whose sources always count.
+                if (isLinked || !target.endsWith(".o")) {
                     targets.add(target);
                 }
             }
@@ -75,6 +75,7 @@ record BuildRecords(Workspace workspace) {
         Map<String, String> cached = StateFiles.readMap(cacheFile);
         Map<String, String> current = new HashMap<>();
         for (List<Path> commandFiles : byTopDirectory.values()) {
+            // The key covers the paths and times of one top directory's .cmd files.
             String key = Digest.of(commandFiles.stream()
                     .map(file -> file + " " + file.toFile().lastModified())
                     .collect(Collectors.joining()));

@@ -175,8 +175,9 @@ final class HeaderUsers {
         Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
         // Each changed header is checked at least once. Even the same tokens can give a new warning, for example about
         // their indentation.
-        boolean firstReader = checkedHeaders.addAll(after.filesAmong(headers));
-        if (checked.addAll(unchecked) || firstReader) {
+        boolean readsUncheckedHeader = checkedHeaders.addAll(after.filesAmong(headers));
+        boolean hasUncheckedDeclaration = checked.addAll(unchecked);
+        if (hasUncheckedDeclaration || readsUncheckedHeader) {
             checks.add(command.diagnosticsCommand());
         }
     }
@@ -186,6 +187,7 @@ final class HeaderUsers {
         if (prefix == null) {
             return Fingerprints.of(null, newCode).newSince(Fingerprints.of(null, oldCode));
         }
+        // The same code after the same declarations has the same fingerprints, so only the prefix has new ones.
         if (prefix.sameNames && newCode == oldCode) {
             return prefix.unchecked;
         }

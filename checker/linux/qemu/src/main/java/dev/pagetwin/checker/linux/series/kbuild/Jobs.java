@@ -111,12 +111,11 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         strict.removeIf(path -> !path.endsWith(".c"));
         Set<String> paths = paths();
         Kconfig kconfig = Kconfig.read(tree, version, paths);
-        List<String> added = kconfig.addedSince(Kconfig.read(tree, series.base(), paths)).stream()
-                .filter(kconfig::isSwitch)
-                .toList();
-        // The user's config may name options that only a later patch adds.
-        ConfigRequest request =
-                config.without(Kconfig.read(tree, series.patched(), paths).addedSince(kconfig));
+        Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
+        List<String> added = kconfig.addedSince(baseKconfig).stream().filter(kconfig::isSwitch).toList();
+        // The user's config may name options that only a later patch adds. This version cannot have those.
+        Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
+        ConfigRequest request = config.without(addedLater);
         Snapshot sources = disk.with(version);
         String key = Digest.of(sources.digest(), request.text(List.of()), lineage, builder);
         String name = "Linux " + release + " from " + tree

@@ -99,9 +99,10 @@ record Preprocessor(Make make, Path directory, String version) {
     /** Adds the shell command that preprocesses one file, unless its output is cached. A failure leaves no output. */
     private void addJob(List<String> jobs, String command, String key) {
         if (!Files.exists(output(key))) {
-            jobs.add(command
-                    + OPTIONS
-                    + " -E -o %1$s.i 2>%1$s.err || { rm -f %1$s.i; cat %1$s.err; false; }".formatted(UNFINISHED + key));
+            String stem = UNFINISHED + key;
+            String outputs = " -E -o " + stem + ".i 2>" + stem + ".err";
+            String onFailure = " || { rm -f " + stem + ".i; cat " + stem + ".err; false; }";
+            jobs.add(command + OPTIONS + outputs + onFailure);
         }
     }
 

@@ -160,6 +160,7 @@ public final class Snapshot {
 
     /** Returns a digest of all sources, which does not depend on where the tree is. */
     String digest() throws IOException {
+        // The result is cached for each listing and overlay, so an unchanged tree needs no digests of single files.
         Path memo = index.resolve(Digest.of(listingDigest, overlay.toString()));
         String digest = StateFiles.read(memo);
         if (digest.isEmpty()) {
@@ -256,7 +257,10 @@ public final class Snapshot {
             for (String line : wholeLines.split("\0")) {
                 String[] fields = line.split("  ", 2);
                 if (fields.length == 2) {
-                    digests.put(fields[1], kind(tree.resolve(fields[1])).name().charAt(0) + Digest.ofSha256(fields[0]));
+                    String sha256 = fields[0];
+                    String path = fields[1];
+                    char kindLetter = kind(tree.resolve(path)).name().charAt(0);
+                    digests.put(path, kindLetter + Digest.ofSha256(sha256));
                 }
             }
         }

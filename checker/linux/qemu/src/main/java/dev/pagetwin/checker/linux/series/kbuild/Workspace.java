@@ -112,7 +112,9 @@ record Workspace(BuildCache cache, Path directory) {
         ObjectSet wanted = base(builder, request);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
-            copy(mostSimilar(existing, builder, request).orElse(wanted), wanted);
+            Optional<ObjectSet> similar = mostSimilar(existing, builder, request);
+            // Without a similar set, the source of the copy does not exist, and the new set starts empty.
+            copy(similar.orElse(wanted), wanted);
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
                 cache.discard(existing.get(i).directory());
             }
@@ -189,7 +191,7 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** Moves the active objects back into their set's directory. */
     private void deactivate() throws IOException {
-        // The last build may have been killed.
+        // A build that was killed has not been sanitized yet.
         sanitize();
         if (Files.exists(objects())) {
             Files.move(objects(), active().objects());

@@ -40,7 +40,9 @@ public final class ChangedMacros {
         Map<String, String> macros = new HashMap<>();
         for (String line : definitions.split("\n")) {
             String name = macroName(line);
-            macros.put(name, line.substring(line.indexOf(' ') + 1 + name.length()));
+            // A line is "#define NAME" and then the definition, which starts with "(" if it has parameters.
+            int endOfName = line.indexOf(' ') + 1 + name.length();
+            macros.put(name, line.substring(endOfName));
         }
         return macros;
     }

@@ -122,7 +122,7 @@ final class DeclarationBuilder {
         }
     }
 
-    /** Adds a whole {@code #addPragma} line. */
+    /** Adds a whole {@code #pragma} line. */
     void addPragma(String line) {
         text.append(line).append('\n');
         hasEffect = true;

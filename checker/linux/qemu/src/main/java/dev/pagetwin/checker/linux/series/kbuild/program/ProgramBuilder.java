@@ -94,6 +94,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         } catch (IOException e) {
             throw new BadInput(program.file() + ": cannot be built, " + Output.reason(e));
         }
+        // The guest reads its command from a file: the variables, the program and its arguments, each ended by a NUL.
         List<String> words = new ArrayList<>(program.environment());
         words.add("/" + path);
         words.addAll(program.arguments());
@@ -114,6 +115,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
         Path selftestTree = program.tree();
+        // The tree that supplies the UAPI headers: the one under test, or else the selftest's own.
         Path tree = linux == null ? selftestTree : linux;
         List<String> files;
         progress.at("compiling " + program.name(), 0, 0);
@@ -132,6 +134,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 copyFromTree(tree, PATHS_FOR_C_FILES, work);
             }
         }
+        // Without a tree there are no headers to add, so the script gets a directory that does not exist.
         Path headers = tree == null ? work.resolve("none") : installedHeaders(tree, builds);
         return Files.readAllBytes(runStep(work, headers, selftestTree == null ? "file" : "selftest", files));
     }
