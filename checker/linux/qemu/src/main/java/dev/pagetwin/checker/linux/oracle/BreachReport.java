@@ -19,11 +19,23 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells how a kernel has broken an {@link MmuRule}: numbered events, each with the page table, the TLB and its stack.
+ * Writes the report of a breach: a kernel's violation of an {@link MmuRule}, such as break-before-make.
+ *
+ * <p>Every breach has a page table store at its centre. The report lists that store and the events around it (a flush
+ * that falls short, the reuse of a frame, the return to user space) in numbered order. Each event has its description,
+ * a line with the page table entry after it, a line with the translations that a TLB may then hold, and its kernel
+ * stack.
  */
 public final class BreachReport {
+    // The positions in a recorded stack.
+    private static final int PROGRAM_COUNTER = 0;
+    private static final int LINK_REGISTER = 1;
+    private static final int FIRST_RETURN_ADDRESS = 2;
+
     private static final String TABLE = "   page table: ";
     private static final String TLB = "   TLB may hold: ";
+
+    /** The three lines of an event. The groups are its description, the page table entry and the TLB's contents. */
     private static final Pattern EVENT = Pattern.compile("(?m)^\\d+\\. (.*)\n" + TABLE + "(.*)\n" + TLB + "(.*)");
 
     /**
@@ -41,6 +53,8 @@ public final class BreachReport {
     }
 
     private final Breach breach;
+
+    /** Gives the call, the kernel stack and the CPU's properties for an event. */
     private final Function<MmuEvent, MmuTrace.Origin> origins;
     private final Symbols symbols;
     private final int pageSize;
@@ -59,11 +73,13 @@ public final class BreachReport {
         BreachReport report = new BreachReport(breach, origins, symbols);
         MmuTrace.Origin store = origins.apply(breach.store());
         MmuEvent other = breach.other();
-        int last = other == null ? store.call() : origins.apply(other).call();
+        int otherCall = other == null ? store.call() : origins.apply(other).call();
+        // The breach is complete at the later event. Call 0 means that an event lies outside the program's calls.
+        int call = otherCall == 0 || store.call() == 0 ? otherCall : Math.max(otherCall, store.call());
         return Failure.ofBreach(
                 breach.rule().title(),
                 symbols.function(store.stack()[0]),
-                last == 0 || store.call() == 0 ? last : Math.max(last, store.call()),
+                call,
                 report.message(),
                 report.detail());
     }
@@ -73,9 +89,10 @@ public final class BreachReport {
         return EVENT.matcher(detail).results().map(Event::of).toList();
     }
 
+    /** Returns the one-line message of the failure. */
     private String message() {
-        Descriptor was = breach.store().was();
-        String old = was != null && was.table()
+        Descriptor oldEntry = breach.store().was();
+        String old = oldEntry != null && oldEntry.table()
                 ? "a walk cache may hold the old table"
                 : "a TLB may hold the old translation";
         return switch (breach.rule()) {
@@ -95,10 +112,11 @@ public final class BreachReport {
         };
     }
 
+    /** Returns the numbered events. */
     private String detail() {
         Stored store = breach.store();
         addEventBeforeStore(text(store.was()));
-        event(
+        addEvent(
                 store,
                 describe(store),
                 text(store.now()) + "; was " + text(store.was()),
@@ -113,9 +131,9 @@ public final class BreachReport {
     private void addEventBeforeStore(String oldEntry) {
         MmuEvent other = breach.other();
         if (breach.shortfall() == null && other instanceof Filled fill) {
-            event(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
+            addEvent(fill, "frame " + hex(fill.frame()) + " gets new data, and no tags", oldEntry, oldEntry);
         } else if (breach.rule() == MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            event(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", oldEntry, oldEntry);
+            addEvent(tags, "frame " + hex(tags.frame()) + " gets tags, and no barrier follows", oldEntry, oldEntry);
         }
     }
 
@@ -127,18 +145,18 @@ public final class BreachReport {
         String staleTlb = describeBoth(store.was(), store.now());
         if (shortfall != null) {
             Invalidated flush = breach.flush();
-            event(flush, describe(shortfall, flush), table, staleTlb);
+            addEvent(flush, describe(shortfall, flush), table, staleTlb);
         }
         if (other instanceof Stored second) {
-            event(
+            addEvent(
                     second,
                     describe(second),
                     text(second.now()),
                     describeBoth(shortfall == null ? null : store.was(), second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
-            event(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
+            addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
         } else if (shortfall != null) {
-            event(other, describeDeadline(other), table, staleTlb);
+            addEvent(other, describeDeadline(other), table, staleTlb);
         }
     }
 
@@ -158,19 +176,28 @@ public final class BreachReport {
                 : "the thread returns to user space";
     }
 
-    private void event(@Nullable MmuEvent event, String description, String table, String tlb) {
+    /** Appends an event, with the page table entry and the TLB's contents after it, and with its stack. */
+    private void addEvent(@Nullable MmuEvent event, String description, String table, String tlb) {
         eventCount++;
         lines.addAll(List.of(eventCount + ". " + description, TABLE + table, TLB + tlb));
         long[] stack = event == null ? new long[0] : origins.apply(event).stack();
         for (int i = 0; i < stack.length; i++) {
-            // The link register names the caller only in a function that has no frame.
-            boolean repeated = i == 1
-                    && (symbols.function(stack[1]).equals(symbols.function(stack[0]))
-                            || stack.length > 2 && stack[1] == stack[2]);
-            if (!repeated) {
-                lines.add("     " + symbols.frame(stack[i]) + (i == 0 ? " (P)" : ""));
+            if (i == LINK_REGISTER && isLinkRegisterRedundant(stack)) {
+                continue;
             }
+            // As in arm64's own stack traces, (P) marks the program counter.
+            lines.add("     " + symbols.frame(stack[i]) + (i == PROGRAM_COUNTER ? " (P)" : ""));
         }
+    }
+
+    /**
+     * Whether the link register adds nothing to a stack. It supplies the caller only of a function that has no frame
+     * record. Otherwise it points into the function itself, or repeats the first return address.
+     */
+    private boolean isLinkRegisterRedundant(long[] stack) {
+        long link = stack[LINK_REGISTER];
+        boolean pointsIntoSameFunction = symbols.function(link).equals(symbols.function(stack[PROGRAM_COUNTER]));
+        return pointsIntoSameFunction || stack.length > FIRST_RETURN_ADDRESS && link == stack[FIRST_RETURN_ADDRESS];
     }
 
     private String describe(Stored store) {
@@ -194,6 +221,7 @@ public final class BreachReport {
         return entry.pages() == pageSize / Long.BYTES ? "the PMD" : "an upper entry";
     }
 
+    /** Says why a TLB invalidation does not remove the stale translation. */
     private String describe(Breach.Shortfall shortfall, @Nullable Invalidated flush) {
         String tlbi = flush == null ? "" : "a TLBI of " + scope(flush) + " ";
         return switch (shortfall) {
@@ -208,6 +236,7 @@ public final class BreachReport {
         };
     }
 
+    /** Describes the pages and the address space that a TLB invalidation covers. */
     private String scope(Invalidated flush) {
         String space = flush.asid() == Invalidated.ANY ? "every ASID" : "ASID " + flush.asid();
         return flush.end() == Long.MAX_VALUE

@@ -13,9 +13,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Separates the bugs that one program of a {@link Promise} shows. Its calls do not depend on each other, so those after
- * a failure are run too. Each failing call is then simplified, since a bug in synchronous checks also fails them after
- * a fork or under a tracer, and is still one bug.
+ * Splits a failing test of a {@link Promise} into separate bugs. A promise is a documented guarantee of the kernel, and
+ * its test is a program of independent calls, each of which checks it under other circumstances.
+ *
+ * <p>A run is judged only up to its first failure, so this class runs the remaining calls again until none fails. It
+ * also simplifies each failing call. For example, a bug in synchronous tag checks fails them after a fork and under a
+ * tracer too, but should be reported once.
  */
 public final class BrokenPromises {
     private BrokenPromises() {}
@@ -76,7 +79,7 @@ public final class BrokenPromises {
         return outcome;
     }
 
-    /** Returns the calls that lack one of the circumstances that have a promise of their own. */
+    /** Returns the variants of a call that each drop or simplify one circumstance, such as the use of PSTATE.TCO. */
     private static List<Call> simplerCalls(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg circumstance : List.of(Arg.ACROSS, Arg.TCO, Arg.STORE_ONLY, Arg.PREFERRED)) {

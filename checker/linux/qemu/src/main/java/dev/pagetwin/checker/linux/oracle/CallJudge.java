@@ -21,7 +21,20 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Judges what the calls of one run have observed, and the page tables after them, step by step up to the first failure.
+ * Judges the trace of one program, step by step, up to the first failure. A step is one call, or calls that race. For
+ * each step:
+ *
+ * <ol>
+ *   <li>{@link SyscallOracle} checks the results, data, tags and signals that the calls have observed.
+ *   <li>{@link PageTables} checks the page tables after the step.
+ *   <li>{@link PagingRules} checks which pages are resident and mlocked.
+ * </ol>
+ *
+ * <p>If a step cannot be judged, for example because the OOM killer has ended a process, the run is <i>abandoned</i>:
+ * it neither passes nor fails. The <i>executor</i> is our program in the guest that makes the calls.
+ *
+ * <p>A search pauses a program and continues it with many different calls. So the judgement of a paused trace is cached
+ * as a {@link Prefix}, and only the new steps are judged.
  */
 final class CallJudge {
     private static final int SIGKILL = 9;
@@ -36,6 +49,8 @@ final class CallJudge {
     private final Trace trace;
     private final int pageSize;
     private final boolean checksPageTables;
+
+    /** The cached judgement of each paused trace. */
     private final Map<Trace, Prefix> prefixes;
     private final Map<String, Long> checksMade = new HashMap<>();
 
@@ -61,9 +76,9 @@ final class CallJudge {
         this.pageSize = pageSize;
         this.prefixes = prefixes;
         Trace earlier = trace.earlier();
-        Prefix known = earlier == null ? null : prefixes.get(earlier);
-        if (known != null && known.oracle().memory().setup().equals(program.setup())) {
-            this.passed = known;
+        Prefix cached = earlier == null ? null : prefixes.get(earlier);
+        if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
+            this.passed = cached;
         } else {
             this.passed = new Prefix(0, 0, SyscallOracle.initial(program.setup()), null);
         }
@@ -74,6 +89,7 @@ final class CallJudge {
         return checksMade;
     }
 
+    /** Judges the setup, which is call 0, and then each step that has not passed yet. */
     Outcome judge() {
         Trace.Completion setup = trace.completion(0);
         if (setup == null || setup.seen().result() != 0) {
@@ -109,7 +125,7 @@ final class CallJudge {
         for (Call call : step.calls()) {
             Trace.Completion completion = trace.completion(nextCall() + observations.size());
             if (completion == null) {
-                return unfinished();
+                return judgeMissingResult();
             }
             if (call.type().access()
                     && !call.has(Arg.KILL)
@@ -157,13 +173,16 @@ final class CallJudge {
         return passed.calls() + 1;
     }
 
+    /** Counts one check of an invariant, unless an earlier part of a paused trace has counted it already. */
     private void countCheck(String invariant) {
         if (nextCall() >= trace.firstCall()) {
             checksMade.merge(invariant, 1L, Long::sum);
         }
     }
 
-    /** A failed fork ends its process, even while another of its threads is in an earlier call. */
+    /**
+     * Whether a fork in this step has failed. That ends its process, even while another thread is in an earlier call.
+     */
     private boolean forkFailed(Step step) {
         for (int i = 0; i < step.calls().size(); i++) {
             Trace.Completion completion = trace.completion(nextCall() + i);
@@ -176,10 +195,11 @@ final class CallJudge {
         return false;
     }
 
+    /** Returns the outcome for an observation that the specification does not allow. */
     private Outcome violated(Step step, Violation violation) {
         Call call = step.calls().get(violation.call());
         int number = nextCall() + violation.call();
-        String shortage = shortage(call, violation.mismatch());
+        String shortage = excusedByShortage(call, violation.mismatch());
         if (shortage != null) {
             return abandoned(shortage);
         }
@@ -192,8 +212,8 @@ final class CallJudge {
         return failed(Failure.of(violation, number, remark));
     }
 
-    /** Returns why a call was entitled to fail, or null. */
-    private @Nullable String shortage(Call call, Violation.Mismatch mismatch) {
+    /** Returns the shortage of memory or the injected error that excuses a wrong result, or null if none does. */
+    private @Nullable String excusedByShortage(Call call, Violation.Mismatch mismatch) {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
             return null;
         }
@@ -207,10 +227,12 @@ final class CallJudge {
         return null;
     }
 
-    private Outcome unfinished() {
-        boolean diedOtherwise =
-                trace.end() == Trace.End.DIED && trace.waitStatus() != Protocol.EXIT_AFTER_ERROR << Byte.SIZE;
-        if (!trace.errors().isEmpty() && !diedOtherwise) {
+    /** Returns the outcome for a call that never reported a result. Only the unexplained death of a process fails. */
+    private Outcome judgeMissingResult() {
+        // A wait status has the exit code in its second byte.
+        boolean exitedAfterError = trace.waitStatus() == Protocol.EXIT_AFTER_ERROR << Byte.SIZE;
+        boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
+        if (!trace.errors().isEmpty() && !diedUnexpectedly) {
             return abandonedByExecutor();
         }
         if (trace.end() != Trace.End.DIED) {

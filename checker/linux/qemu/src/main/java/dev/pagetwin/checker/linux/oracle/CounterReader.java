@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** One reading of the leak counters. Their files run kernel code too, which can return an error or crash. */
+/**
+ * Reads the leak counters once, from the guest's files in /proc and /sys. Reading such a file runs kernel code, so it
+ * can return an error or crash the kernel. After a crash, no further file is read.
+ */
 final class CounterReader {
     private final Runner runner;
     private final List<ExecutorError> errors = new ArrayList<>();

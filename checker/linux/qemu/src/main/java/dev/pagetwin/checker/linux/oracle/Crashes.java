@@ -8,8 +8,21 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds a WARN, BUG, oops, stall or stack dump in what a guest reported, and names it by its function. */
+/**
+ * Finds the first crash in a guest's console output and trace, and turns it into a {@link Failure}. It looks for, in
+ * this order:
+ *
+ * <ol>
+ *   <li>a report of the kernel, such as a WARN, BUG, oops, panic or lockdep warning;
+ *   <li>a stall: a call that spins or sleeps forever;
+ *   <li>the output of {@code dump_stack()}, unless the program has provoked it on purpose.
+ * </ol>
+ *
+ * <p>Each failure gets a subject that is the same in every run, usually the function that crashed. Failures with the
+ * same kind and subject count as one bug.
+ */
 final class Crashes {
+    /** The most lines of a report that a failure keeps. */
     private static final int MAX_LINES = 60;
 
     /** A report of lockdep has a stack for each lock in the cycle. */
@@ -24,20 +37,31 @@ final class Crashes {
                     + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
 
+    /** A stack frame, such as {@code unuse_pte.isra.0+0x1c}. Group 1 is the function, without the compiler's suffix. */
     private static final Pattern FUNCTION = Pattern.compile("([A-Za-z_]\\w*)[.\\w]*\\+0x");
+
+    /** The program counter in a register dump. Group 1 is its function. */
     private static final Pattern PC = Pattern.compile("pc : " + FUNCTION);
 
-    private static final Pattern ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
+    /** The entry function of a system call. Group 1 is the name of the call. */
+    private static final Pattern SYSCALL_ENTRY = Pattern.compile("__arm64_sys_(\\w+)");
 
-    /** The line before the output of {@code dump_stack()}, and that output. Group 2 is the caller. */
-    private static final Pattern DUMP = Pattern.compile(
-            "^(.*\n)?.*CPU: \\d+ .*Comm: .*\n(?:.*\n){1,12}?(?:.* _*dump_stack(?:_lvl)?\\+0x.*\n)++.*? " + FUNCTION
-                    + ".*(?:\n.*\\+0x.*){0," + MAX_LINES + "}",
+    /**
+     * The output of {@code dump_stack()}. Group 1 is the line before it, which mostly gives the reason. Group 2 is the
+     * function that called it.
+     */
+    private static final Pattern STACK_DUMP = Pattern.compile(
+            "^(.*\n)?"
+                    + ".*CPU: \\d+ .*Comm: .*\n" // The header.
+                    + "(?:.*\n){1,12}?" // The hardware name, and the frames of the unwinder.
+                    + "(?:.* _*dump_stack(?:_lvl)?\\+0x.*\n)++" // The frames of dump_stack() itself.
+                    + ".*? " + FUNCTION + ".*" // Its caller.
+                    + "(?:\n.*\\+0x.*){0," + MAX_LINES + "}", // The rest of the stack.
             Pattern.MULTILINE);
 
     /**
-     * The stacks with which a correct kernel answers what programs do on purpose. A patch may reword a message, so
-     * a function that only reports is also known by its name.
+     * The stack dumps that a correct kernel prints in answer to what our programs do on purpose. Where possible, each
+     * is recognized both by its function and by its message, since a patch may change one of them.
      */
     private static final Pattern PROVOKED = Pattern.compile(String.join(
             "|",
@@ -66,30 +90,30 @@ final class Crashes {
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
         Matcher report = REPORT.matcher(console);
         if (report.find()) {
-            return reported(String.valueOf(report.group(1)), console.substring(report.start()), call);
+            return parseReport(String.valueOf(report.group(1)), console.substring(report.start()), call);
         }
         return trace.end() == Trace.End.STALLED ? stall(trace, call, symbolize) : stackDump(console, call);
     }
 
     /** Returns the failure for a report of the kernel. {@code text} is the console from its headline on. */
-    private static Failure reported(String headline, String text, int call) {
+    private static Failure parseReport(String headline, String text, int call) {
         String message = headline.replaceFirst(" CPU: \\d+ PID: \\d+", "");
         Failure.Kind kind = kind(message);
         String locks = lockClasses(text);
-        boolean ofLockdep = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !locks.isEmpty();
+        boolean isLockdepReport = kind == Failure.Kind.REPORT && message.startsWith("WARNING:") && !locks.isEmpty();
         String detail = text.lines()
                 .takeWhile(line -> !line.contains("[ end trace"))
                 .filter(line -> !MACHINE_STATE.matcher(line).matches())
-                .limit(ofLockdep ? MAX_LOCKDEP_LINES : MAX_LINES)
+                .limit(isLockdepReport ? MAX_LOCKDEP_LINES : MAX_LINES)
                 .collect(Collectors.joining("\n"));
 
         return new Failure(
-                kind, subject(kind, message, text) + (ofLockdep ? " at " + locks : ""), call, message, detail, null, 0);
+                kind, subject(kind, message, text) + (isLockdepReport ? " at " + locks : ""), call, message, detail, null, 0);
     }
 
     /**
-     * The lock that is wanted and the one that is held. They are sorted, since either order may be the one that lockdep
-     * sees last.
+     * Returns the classes of the two locks in a lockdep report, the wanted and the held one; empty for another report.
+     * They are sorted, since lockdep may see the two lock orders in either sequence.
      */
     private static String lockClasses(String report) {
         return LOCK_CLASS
@@ -102,6 +126,10 @@ final class Crashes {
                 .collect(Collectors.joining(" and "));
     }
 
+    /**
+     * Returns the failure for a stall. The trace has a sampled stack if the call spins, and else the sleeping task's
+     * stack as text.
+     */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stack().length > 0;
         String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
@@ -109,12 +137,12 @@ final class Crashes {
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";
         // The innermost function of a loop differs from sample to sample; the system call does not.
-        return new Failure(Failure.Kind.STALL, first(spins ? ENTRY : FUNCTION, stack), call, message, stack, null, 0);
+        return new Failure(Failure.Kind.STALL, firstFunction(spins ? SYSCALL_ENTRY : FUNCTION, stack), call, message, stack, null, 0);
     }
 
     /** Returns the first stack dump that no program has provoked, or null. */
     private static @Nullable Failure stackDump(String console, int call) {
-        for (Matcher dump = DUMP.matcher(console); dump.find(); ) {
+        for (Matcher dump = STACK_DUMP.matcher(console); dump.find(); ) {
             if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
                 String subject = String.valueOf(dump.group(2));
                 return new Failure(Failure.Kind.STACK_DUMP, subject, call, "dump_stack() ran", dump.group(), null, 0);
@@ -123,6 +151,7 @@ final class Crashes {
         return null;
     }
 
+    /** Classifies a report by its headline. */
     private static Failure.Kind kind(String line) {
         if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
             return Failure.Kind.WARNING;
@@ -133,14 +162,18 @@ final class Crashes {
         return Failure.Kind.REPORT;
     }
 
+    /**
+     * Returns the function that a WARN, BUG or oops names. For any other report, returns the constant part of its
+     * headline.
+     */
     private static String subject(Failure.Kind kind, String line, String text) {
         if (kind != Failure.Kind.REPORT) {
-            return first(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
+            return firstFunction(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
         }
         return Headlines.subject(line);
     }
 
-    private static String first(Pattern function, String text) {
+    private static String firstFunction(Pattern function, String text) {
         Matcher matcher = function.matcher(text);
         return matcher.find() ? String.valueOf(matcher.group(1)) : "";
     }

@@ -10,7 +10,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One way in which a kernel violated the specification.
+ * One way in which a kernel has misbehaved in a run: a wrong value, a broken rule, a leak or a crash.
+ *
+ * <p>The kind and the subject make up the {@linkplain #title title}, such as {@code WARNING in unuse_pte}, and identify
+ * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
+ * patch under test.
  *
  * @param subject the function that crashed, the leak counter that leaked, or the gist of another report; else empty
  * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
@@ -18,6 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param mismatch the wrong value, if a process observed one
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
  * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
+ * @param message one line that says what was found and what was expected
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
  * @param counterFile the path of the leak counter's file whose read has crashed, or null. It needs no quoting in C
  */
@@ -58,14 +63,17 @@ public record Failure(
      */
     public record Identity(Kind kind, String subject) {}
 
-    /** The oracle that noticed. */
+    /** The oracle, that is the check, which has noticed a failure. */
     public enum Source {
+        /** The check of what a process has observed: results, data, tags and signals. */
         OBSERVATION,
         /** The comparison with the kernel without the patch. */
         BASE,
+        /** The check of each PTE against its VMA. */
         PAGE_TABLES,
         /** The specification's invariants, on the state after a call. */
         INVARIANTS,
+        /** The leak counters. */
         LEAK,
         /** The specification's rules for page tables and TLBs. */
         MONITOR,
@@ -92,7 +100,10 @@ public record Failure(
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
-        /** A behaviour change. Its subject is the observable. It fails a run only if the user has claimed none. */
+        /**
+         * The patch has changed a behaviour, which the subject names. That fails a run only if the user has claimed
+         * that the patch changes none.
+         */
         CHANGE(Source.BASE, "changed"),
         /** See {@link Regression}. */
         REGRESSION(Source.BASE, ""),
@@ -101,7 +112,9 @@ public record Failure(
         LEAK(Source.LEAK, "leaked"),
         /** A wrong result of a call that tests one {@link Promise}, whose name is the subject. */
         BROKEN_PROMISE(Source.OBSERVATION, "broken promise"),
+        /** A broken invariant of the specification, whose name is the subject. */
         INVARIANT(Source.INVARIANTS, ""),
+        /** A broken rule for page tables and TLBs. The subject is "RULE in FUNCTION". */
         BREACH(Source.MONITOR, ""),
         WARNING(Source.CRASH, "WARNING"),
         BUG(Source.CRASH, "BUG"),
@@ -146,11 +159,15 @@ public record Failure(
         return new Failure(Kind.BREACH, subject, call, message, detail, null, 0, List.of(), rule, null);
     }
 
+    /** The failure of a call that tests a promise. */
     static Failure breaking(Promise promise, Violation violation, int call) {
         String message = violation.getMessage() + ". The promise: " + promise.text();
         return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, "", violation.mismatch(), 0);
     }
 
+    /**
+     * The failure for an observation that the specification does not allow. {@code remark} is appended to its message.
+     */
     static Failure of(Violation violation, int call, String remark) {
         Kind kind = Kind.valueOf(violation.mismatch().kind().name());
         return new Failure(kind, "", call, violation.getMessage() + remark, "", violation.mismatch(), 0);
@@ -193,13 +210,16 @@ public record Failure(
         return new Identity(kind, subject);
     }
 
+    /** Whether two failures have the same kind and subject. */
     public boolean sameAs(Failure other) {
         return identity().equals(other.identity());
     }
 
     /**
-     * Whether this could be a security bug in a released kernel. Only a program that loses its own data or tags is
-     * certainly harmless: any other value that it reads may be another owner's. A comparison needs a base that passes.
+     * Whether this could be a security bug in a released kernel, so that its program must be kept private.
+     *
+     * <p>A program that only loses its own data or tags is harmless, whereas any other wrong value may be another
+     * owner's. Failures that come from a comparison with the base are harmless too, since the released base passes.
      */
     public boolean sensitive() {
         boolean harmless = switch (kind) {
@@ -209,7 +229,10 @@ public record Failure(
         return crashed() || !harmless;
     }
 
-    /** Whether a patch has this failure only where its base does not, so that each run of it needs both kernels. */
+    /**
+     * Whether this counts as a failure only if the base does not have it. Confirming it then takes a run on both
+     * kernels.
+     */
     public boolean isRelativeToBase() {
         return kind == Kind.REGRESSION || PagingRules.isBroken(this) && !crashed();
     }
@@ -219,14 +242,14 @@ public record Failure(
         return kind.source.inKernel() || !detail.isEmpty();
     }
 
-    /** This failure of a repetition, as one of the first run. */
+    /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
     Failure afterTheCalls() {
         return new Failure(kind, subject, 0, message, detail, null, amount, List.of(), rule, counterFile);
     }
 
     /**
-     * This crash, as one in the code of a leak counter's file. The message says so, since no call of the program reads
-     * it.
+     * Returns a copy whose message says that the crash came while a leak counter's file was read. No call of the
+     * program reads that file, so the message is what records it in a counterexample. See {@link #counterFile}.
      */
     Failure whileReading(String path) {
         String text = message + WHILE_READING + path;
@@ -249,6 +272,7 @@ public record Failure(
         return new Failure(kind, subject, other, message, detail, mismatch, amount, raceStacks, rule, counterFile);
     }
 
+    /** Returns a copy whose detail is the report of a crash that came after this failure. */
     Failure followedBy(Failure crash) {
         return withDetail(crash.text() + "\n" + crash.detail);
     }
@@ -272,7 +296,10 @@ public record Failure(
         return report + RACE_SECTION + "\n" + String.join("\n", raceStacks);
     }
 
-    /** The harm and the source of the hardware rule that was broken; empty for any other failure. */
+    /**
+     * Returns paragraphs on the broken hardware rule: what harm it prevents, and where it is documented. Empty for any
+     * other failure.
+     */
     public List<String> rationale() {
         return HardwareRules.explain(rule);
     }

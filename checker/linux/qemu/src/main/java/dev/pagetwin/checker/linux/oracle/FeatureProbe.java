@@ -22,10 +22,19 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds out what a kernel can do. */
+/**
+ * Finds out which optional features a kernel has, so that the search makes only calls that it supports.
+ *
+ * <p>Each {@link Feature} has a <i>probe</i>: a short program that uses it. The feature counts as present unless a call
+ * of the probe is refused, or the probe fails to raise the feature's counter in {@code /proc/vmstat}. A few features
+ * are decided from the guest's configuration instead.
+ */
 public final class FeatureProbe {
-    private static final Call PLAIN = Call.of(CallType.SETUP);
-    private static final int MAX_HUGE_PAGE = 32 << 20;
+    /** The setup without any settings. */
+    private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
+
+    /** The largest PMD-sized page that the guest has room for, in bytes. */
+    private static final int MAX_HUGE_PAGE_BYTES = 32 << 20;
 
     /**
      * The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the
@@ -39,14 +48,14 @@ public final class FeatureProbe {
     private FeatureProbe() {}
 
     /**
-     * Tries every feature, each from the initial state. If the image remembers the result, the runner counts the same
-     * work.
+     * Probes every feature, each from the initial state. The result is cached with the image. A cached result is
+     * charged to the runner like a fresh one, so that caching cannot change the course of a search.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static Capabilities features(Runner runner) {
-        runner.reset(PLAIN);
+        runner.reset(DEFAULT_SETUP);
         Probed probed = runner.image().remembered(Probed.class, () -> runner.withoutAccounting(() -> probeAll(runner)));
         runner.account(probed.cost(), probed.coverage());
         return probed.features();
@@ -70,23 +79,24 @@ public final class FeatureProbe {
     public static List<Program> programs(Capabilities kernel) {
         return CallTable.features().stream()
                 .filter(kernel::has)
-                .map(feature -> program(kernel, feature))
+                .map(feature -> probeProgram(kernel, feature))
                 .filter(program -> !program.calls().isEmpty())
                 .toList();
     }
 
     /**
-     * Whether the probe of a feature runs to its end. One that fails counts as a feature, so that the search reports
-     * the failure.
+     * Whether the probe of a feature runs to its end and passes. This is stricter than {@link #features}, for which a
+     * probe that shows a bug has found the feature.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public static boolean completes(Runner runner, Capabilities kernel, Feature feature) {
-        return runner.run(program(kernel, feature)).completed();
+        return runner.run(probeProgram(kernel, feature)).completed();
     }
 
-    private static Program program(Capabilities kernel, Feature feature) {
+    /** Returns the probe of a feature. Unless it names a swap device, it gets one that the kernel has. */
+    private static Program probeProgram(Capabilities kernel, Feature feature) {
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
                 ? probe
@@ -109,10 +119,10 @@ public final class FeatureProbe {
             return whyNoHibernation(found, runner);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
-        if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE) {
+        if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE_BYTES) {
             return Reason.unavailable("pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest");
         }
-        Program probe = program(found, feature);
+        Program probe = probeProgram(found, feature);
         if (!found.fitsDisk(probe.setup())) {
             return Reason.unavailable(
                     "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
@@ -128,7 +138,7 @@ public final class FeatureProbe {
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
-            // The executor returns its failure to open that file as the result of the call.
+            // The executor reports a missing /proc/PID/fail-nth as an ENOENT from the call itself.
             if (completion != null
                     && call.has(Arg.FAIL_NTH)
                     && completion.seen().result() == Errno.result("ENOENT")) {
@@ -155,8 +165,8 @@ public final class FeatureProbe {
     static @Nullable Reason refusal(CallType type, Observation seen) {
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
-            // The kernel may decline advice at any time, and a setup's write to a missing file can get these errors
-            // too.
+            // These errors do not mean "forbidden" for a call that the kernel may decline at any time, nor for the
+            // setup, which gets them when it writes to a missing file.
             boolean forbidden = FORBIDDING_ERRORS.contains(error) && !type.mayReturnError() && type != CallType.SETUP;
             return new Reason(
                     type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
@@ -175,7 +185,7 @@ public final class FeatureProbe {
     }
 
     private static @Nullable Reason whyNoHibernation(Capabilities found, Runner runner) {
-        runner.reset(PLAIN);
+        runner.reset(DEFAULT_SETUP);
         if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {
             return Reason.unavailable("/sys/power/disk does not offer test_resume");
         }

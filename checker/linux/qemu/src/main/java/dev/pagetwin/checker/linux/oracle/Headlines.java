@@ -2,7 +2,7 @@ package dev.pagetwin.checker.linux.oracle;
 
 /** Reduces the first line of a kernel's report to the part that is the same in every run. */
 public final class Headlines {
-    /** The first process, address or number. Only arguments of the message follow it. */
+    /** Matches from the first process, address or number to the end of a headline. That part varies from run to run. */
     private static final String ARGUMENTS = "( in process| mm:|\\+0x| \\(|[ =:]+(0x)?\\d| \\p{XDigit}{8}).*";
 
     private Headlines() {}
@@ -14,8 +14,9 @@ public final class Headlines {
     }
 
     /**
-     * Returns a title without the task, its preempt count and its CPU, and any other text as it is. Baselines and
-     * counterexamples may have titles with these, and are read through this method.
+     * Removes the task, its preempt count and its CPU from the title of a crash. For example,
+     * {@code BUG: scheduling while atomic: sh/81/0x00000002} becomes {@code BUG: scheduling while atomic}. Any other
+     * text stays as it is. Titles from baselines and counterexample files pass through here too.
      */
     public static String withoutTask(String title) {
         if (title.startsWith("WARNING: ")) {

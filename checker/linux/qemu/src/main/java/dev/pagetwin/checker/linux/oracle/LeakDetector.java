@@ -14,20 +14,37 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Repeats programs on a {@link Runner}, and finds the counters that drift in every repetition. */
+/**
+ * Finds leaks by repeating programs and watching the kernel's leak counters, such as the objects of a slab cache.
+ *
+ * <p>A <i>reading</i> is one look at all counters, after the kernel has finished its deferred work. A counter
+ * <i>drifts</i> if it has moved between two readings. One drift proves nothing, since it may be a cache that fills. So:
+ *
+ * <ol>
+ *   <li>After the first run, the counters are compared with those of an <i>idle</i> kernel, which has only run a setup.
+ *   <li>While some counter drifts, the programs run again, and the counters are read again.
+ *   <li>A counter that stands still once is dropped. Those that remain have leaked.
+ * </ol>
+ */
 final class LeakDetector {
     /**
-     * The readings for a batch of programs. One more run of it is much cheaper than a needless search for its culprit.
+     * The number of readings that screen a batch of programs. One more run of the batch costs far less than a needless
+     * search for the program that leaks.
      */
     static final int BATCH_READINGS = 3;
 
     /**
-     * The runs before each later reading. A reading frees empty slabs. Once leaked objects have filled the others, the
-     * next run needs a page for a new one, so that {@code fail-nth} hits another allocation and leaks nothing.
+     * How often the programs run before each reading after the first {@link #BATCH_READINGS}.
+     *
+     * <p>One run could miss a leak on an error path. A reading frees empty slabs, and leaked objects fill the others.
+     * The next run must then allocate a page for a new slab, so its {@code fail-nth} hits another allocation and leaks
+     * nothing.
      */
     private static final int RUNS_PER_LATE_READING = 3;
 
     private final Runner runner;
+
+    /** The counters of an idle kernel, for each setup. */
     private final Map<Call, Usage> idleUsage;
     private final List<Program> programs;
     private final Call lastSetup;
@@ -45,48 +62,50 @@ final class LeakDetector {
      * the initial state.
      *
      * @param readings the most readings to take
-     * @param doubted the programs are repeated only for as long as one of these counters drifts
+     * @param needsConfirmation the programs are repeated only for as long as one of these counters drifts
      */
-    Reading drift(int readings, Predicate<LeakCounter> doubted) {
+    Reading drift(int readings, Predicate<LeakCounter> needsConfirmation) {
         Reading first = readAfter(lastSetup);
         if (first.crash() != null) {
             return first;
         }
-        // The first use of zswap creates its pool.
+        // The first use of zswap creates its pool, so the idle kernel must have used zswap too.
         boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
         Call idleSetup = plainSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
-        boolean resetsVm = !idleUsage.containsKey(idleSetup);
+        boolean idleReadingResetsVm = !idleUsage.containsKey(idleSetup);
         Usage drift = first.usage().since(usageWhenIdle(idleSetup));
         for (Program program : programs) {
             drift.counters().keySet().removeIf(counter -> !counter.countsWith(program));
         }
-        if (readings < 2 || drift.counters().keySet().stream().noneMatch(doubted)) {
+        if (readings < 2 || drift.counters().keySet().stream().noneMatch(needsConfirmation)) {
             return new Reading(drift, null);
         }
-        if (resetsVm) {
+        // Measuring the idle kernel has discarded the state after the first run. Get back to that state.
+        if (idleReadingResetsVm) {
             runner.withoutAccounting(this::runAndRead);
         }
-        return confirm(drift, readings, doubted);
+        return confirm(drift, readings, needsConfirmation);
     }
 
     /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
-    private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> doubted) {
-        Map<LeakCounter, Long> min = drift.counters();
-        // The first reading has allocated too, such as the inodes of its files, so it is no basis for the second.
+    private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> needsConfirmation) {
+        Map<LeakCounter, Long> smallestDrift = drift.counters();
+        // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
+        // starting point for the second.
         Reading previous = readAfter(lastSetup);
         if (previous.crash() != null) {
             return previous;
         }
         int runsSoFar = 1;
-        for (int number = 2; number <= readings && min.keySet().stream().anyMatch(doubted); number++) {
+        for (int number = 2; number <= readings && smallestDrift.keySet().stream().anyMatch(needsConfirmation); number++) {
             int runs = number <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING;
             Reading current = repeatAndRead(runsSoFar, runs);
             if (current.crash() != null) {
                 return current;
             }
             Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
-            min.keySet().retainAll(latest.keySet());
-            min.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
+            smallestDrift.keySet().retainAll(latest.keySet());
+            smallestDrift.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
             runsSoFar += runs;
             previous = current;
         }
@@ -139,11 +158,13 @@ final class LeakDetector {
         return runOnce(0);
     }
 
+    /** Runs the programs once from the initial state, and reads the counters. */
     private Reading runAndRead() {
         Reading crashed = runFromStart();
         return crashed == null ? readAfter(lastSetup) : crashed;
     }
 
+    /** Runs the programs {@code runs} more times, and reads the counters. */
     private Reading repeatAndRead(int runsSoFar, int runs) {
         for (int run = 0; run < runs; run++) {
             Reading crashed = runOnce(runsSoFar + run);

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The failures for the counters that drift in each run of a program. One leak moves many counters, so not each is
- * reported.
+ * The failures for the leak counters that have drifted. One leak moves many counters, so a report shows only the most
+ * telling ones.
  *
  * @param reported a failure for each {@link LeakCounter#primary} counter, or else one for the first counter
  * @param implied the failures for the other counters
  */
 record Leaks(List<Failure> reported, List<Failure> implied) {
-    /** Sorts the drift that the kernel in a VM has shown. */
+    /** Makes a failure of each counter's drift. Secondary counters of reclaimable memory are left out. */
     static Leaks of(Map<LeakCounter, Long> drift, Vm vm) {
         List<Failure> reported = new ArrayList<>();
         List<Failure> implied = new ArrayList<>();

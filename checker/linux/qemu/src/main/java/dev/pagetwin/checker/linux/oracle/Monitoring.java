@@ -10,13 +10,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The results of the specification's monitors and invariants on a trace since its last pause. */
+/**
+ * What the specification's monitors and invariants have found in a trace, since its last pause.
+ *
+ * @param rules the checks of the rules for page tables and TLBs
+ * @param invariants the checks of the kernel's state after each call
+ */
 public record Monitoring(MmuChecks rules, StateChecks invariants) {
     static final Monitoring NONE = new Monitoring(MmuChecks.of(List.of(), 0, Set.of()), StateChecks.NONE);
 
     /**
-     * Judges the trace of some calls. To hardware, a {@code MADV_COLD} that loses a dirty bit looks like {@code
-     * MADV_FREE}. Only the calls tell.
+     * Judges the trace of some calls. Dropping a dirty bit is excused only if one of them is {@code MADV_FREE}: in the
+     * page tables, a buggy {@code MADV_COLD} would look just the same.
      */
     static Monitoring of(List<Call> calls, Trace trace) {
         Set<Exemption> granted = EnumSet.allOf(Exemption.class);

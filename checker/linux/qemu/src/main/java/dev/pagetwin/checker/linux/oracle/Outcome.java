@@ -10,12 +10,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A program, what the guest reported, and the specification's judgement.
+ * The result of one run: the program, the trace that the guest reported, and the judgement of that trace.
+ *
+ * <p>A run has either {@linkplain #completed completed}, or failed, or was abandoned. An abandoned run ended early for
+ * a reason that is no bug, such as a lack of memory.
  *
  * @param judged the number of calls that were judged
  * @param failures at most one failure of a call, and then a crash or leaks
  * @param abandoned why the other calls were not judged although nothing failed, or null
- * @param impliedLeaks the drift of further counters, which a leak among the {@code failures} stands for in a report
+ * @param impliedLeaks further counters that have drifted. Reports leave them out, since a leak in {@code failures}
+ *     explains them.
  */
 public record Outcome(
         Program program,
@@ -31,10 +35,10 @@ public record Outcome(
     }
 
     /**
-     * Judges observations, page tables and states. What a process has seen says more than a broken invariant.
+     * Judges the calls, and then the invariants on the kernel's state. If both fail, the failure of the call is
+     * reported, since it says more.
      *
-     * @param prefixes the judgements of paused traces. The one for {@link Trace#earlier} is continued, and this trace's
-     *     added.
+     * @param prefixes the cached judgements of paused traces; see {@link CallJudge}
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
@@ -93,6 +97,7 @@ public record Outcome(
         return new Outcome(program, trace, judged, List.of(failure), null, monitoring, List.of());
     }
 
+    /** Returns this outcome with further failures after its own. */
     Outcome alsoFailing(List<Failure> later) {
         return with(later, impliedLeaks);
     }

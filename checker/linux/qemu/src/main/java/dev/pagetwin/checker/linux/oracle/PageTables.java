@@ -19,22 +19,36 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The page tables of one process after a step. Their format is the architecture's, so no kernel symbol is needed.
+ * The page table entries of one process after a step of a program. Their format is the architecture's, so no kernel
+ * symbol is needed to read them. {@link CallJudge} uses them in two ways:
+ *
+ * <ul>
+ *   <li>{@link #check} verifies the entries themselves.
+ *   <li>{@link #count} and {@link #explain} tell from the entries which of the specification's invariants the next read
+ *       tests. For example, a read of a page that is not present tests {@code NoLostData}.
+ * </ul>
+ *
+ * <p>A <i>page</i> of a program is a base page or, with hugetlb, a huge page that spans many descriptors.
  *
  * @param descriptors one for each base page under test
  * @param pageSize in bytes
+ * @param memory the VMAs that the specification expects
+ * @param mm the number of the process
  */
 public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
     /** The low bits of a valid page descriptor. */
-    private static final long PAGE = 3;
+    private static final long VALID_PAGE = 3;
 
+    /** The contiguous bit, {@code PTE_CONT}. */
     private static final long CONTIGUOUS = 1L << 52;
 
     /** The names of the invariants and monitors that are checked with these tables. */
     public static final List<String> CHECKED = checkedNames();
 
-    /** Where a read finds its page, and the invariants that it then tests. */
-    private enum Source {
+    /**
+     * The state of the PTE that a read finds, with the invariants that a read of its data and of its tags then tests.
+     */
+    private enum PteState {
         PRIVATE_PTE("was mapped", "ProgramReadsItsData", "ProgramReadsItsTags"),
         SHARED_PTE("was mapped", "SharedPteMapsFilePage", "SharedPteMapsFilePage"),
         ZERO_PAGE("was the zero page", "ZeroPageReadsZero", "ZeroPageReadsZero"),
@@ -42,13 +56,13 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
 
         private final String text;
-        private final String ofData;
-        private final String ofTags;
+        private final String dataInvariant;
+        private final String tagInvariant;
 
-        Source(String text, String ofData, String ofTags) {
+        PteState(String text, String dataInvariant, String tagInvariant) {
             this.text = text;
-            this.ofData = ofData;
-            this.ofTags = ofTags;
+            this.dataInvariant = dataInvariant;
+            this.tagInvariant = tagInvariant;
         }
     }
 
@@ -58,9 +72,9 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
             names.add(rule.title());
         }
         names.add(HugetlbRule.TITLE);
-        for (Source source : Source.values()) {
-            names.add(source.ofData);
-            names.add(source.ofTags);
+        for (PteState state : PteState.values()) {
+            names.add(state.dataInvariant);
+            names.add(state.tagInvariant);
         }
         return List.copyOf(names);
     }
@@ -72,7 +86,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /** Whether a descriptor is a valid PTE with the contiguous bit. */
     public static boolean contiguous(long descriptor) {
-        return (descriptor & (PAGE | CONTIGUOUS)) == (PAGE | CONTIGUOUS);
+        return (descriptor & (VALID_PAGE | CONTIGUOUS)) == (VALID_PAGE | CONTIGUOUS);
     }
 
     /**
@@ -91,21 +105,23 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return failure;
     }
 
+    /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
     private @Nullable Failure checkPtes(int end, int call, Consumer<String> reached) {
         int blockSize = Capabilities.blockPages(pageSize);
-        int boundary = memory.setup().get(Arg.BELOW) << order();
+        // Contpte blocks are aligned to this index, which need not be the start of the program's pages.
+        int tableBoundary = memory.setup().get(Arg.BELOW) << order();
         int blockEnd = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> order();
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
-            String wrong = pte == null || !pte.user() ? null : disagreement(pte, memory.vma(mm, page));
+            String wrong = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
             if (wrong != null) {
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + wrong);
             }
             if (i >= blockEnd && contiguous(descriptors[i])) {
-                int blockStart = i - Math.floorMod(i - boundary, blockSize);
+                int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
                 blockEnd = blockStart + blockSize;
-                // A wide mapping goes on beyond the end.
+                // The block may reach beyond the pages under test. Only the part that was recorded is checked.
                 ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), reached);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
@@ -116,6 +132,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
+    /** Checks that the entries of each hugetlb page agree with each other. */
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
         for (int page = 0; page < pages; page++) {
             if (HugetlbRule.applies(descriptors[page << order()])) {
@@ -129,7 +146,8 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    private static @Nullable String disagreement(Descriptor pte, Vma vma) {
+    /** Says how a PTE's permissions or memory type conflict with its VMA, or returns null. */
+    private static @Nullable String conflictWithVma(Descriptor pte, Vma vma) {
         if (!vma.permits(pte.writable() ? Vma.Flag.WRITE : Vma.Flag.READ)) {
             return "the PTE allows " + (pte.writable() ? "writes" : "reads") + ", the VMA does not";
         }
@@ -139,6 +157,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
+    /**
+     * Checks the contpte block with these descriptors. {@code first} is negative if it starts before the pages under
+     * test.
+     */
     private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> reached) {
         List<@Nullable Descriptor> block = new ArrayList<>();
         for (int i = first; i < end; i++) {
@@ -156,37 +178,48 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /** Gives {@code reached} the invariant that the next call tests with each page that it reads. */
     void count(Call next, Consumer<String> reached) {
 
-        boolean data = next.type().readsMapped(Content.Field.DATA);
-        boolean tags = next.type().readsMapped(Content.Field.TAG);
-        for (int page = 0; (data || tags) && page < next.len(); page++) {
-            Source source = source(next, page);
-            if (source != null && data) {
-                reached.accept(source.ofData);
+        boolean readsData = next.type().readsMapped(Content.Field.DATA);
+        boolean readsTags = next.type().readsMapped(Content.Field.TAG);
+        if (!readsData && !readsTags) {
+            return;
+        }
+        for (int page = 0; page < next.len(); page++) {
+            PteState state = stateOf(next, page);
+            if (state == null) {
+                continue;
             }
-            if (source != null
-                    && tags
-                    && (next.type().byGuest()
-                            || memory.vma(mm, next.va() + page).has(Vma.Flag.MTE))) {
-                reached.accept(source.ofTags);
+            if (readsData) {
+                reached.accept(state.dataInvariant);
+            }
+            if (readsTags && seesTags(next, page)) {
+                reached.accept(state.tagInvariant);
             }
         }
+    }
+
+    /** Whether a read of tags gets real ones. A process needs an MTE mapping for that, and a KVM guest does not. */
+    private boolean seesTags(Call read, int page) {
+        return read.type().byGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
     }
 
     /** Returns a remark on a wrong read by the next call: where its page was, and the invariant. May be empty. */
     String explain(Call next, Violation.Mismatch wrong) {
-        Source source = source(next, wrong.page());
-        if (source == null) {
+        PteState state = stateOf(next, wrong.page());
+        if (state == null) {
             return "";
         }
         return switch (wrong.kind()) {
-            case LOST_DATA, WRONG_DATA -> "; it " + source.text + " (" + source.ofData + ")";
-            case LOST_TAGS, WRONG_TAGS -> "; it " + source.text + " (" + source.ofTags + ")";
+            case LOST_DATA, WRONG_DATA -> "; it " + state.text + " (" + state.dataInvariant + ")";
+            case LOST_TAGS, WRONG_TAGS -> "; it " + state.text + " (" + state.tagInvariant + ")";
             case WRONG_FAULT, WRONG_RESULT, WRONG_VMLCK -> "";
         };
     }
 
-    /** Returns where a call finds one of its pages, or null if it cannot read that through these tables. */
-    private @Nullable Source source(Call next, int page) {
+    /**
+     * Returns the state of the PTE for a page of a call, counted from its first page. Returns null if these tables do
+     * not tell: the call is in another process, races, or has no readable page there.
+     */
+    private @Nullable PteState stateOf(Call next, int page) {
         int va = next.va() + page;
         if (next.mm() != mm
                 || !next.type().takes(Arg.VA)
@@ -203,10 +236,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         if (pte != null) {
             // In the VMAs of a checked program, no other page is special.
             if (pte.special()) {
-                return Source.ZERO_PAGE;
+                return PteState.ZERO_PAGE;
             }
-            return vma.shared() ? Source.SHARED_PTE : Source.PRIVATE_PTE;
+            return vma.shared() ? PteState.SHARED_PTE : PteState.PRIVATE_PTE;
         }
-        return descriptor != 0 || vma.fileBacked() ? Source.NOT_PRESENT : Source.EMPTY;
+        return descriptor != 0 || vma.fileBacked() ? PteState.NOT_PRESENT : PteState.EMPTY;
     }
 }

@@ -27,19 +27,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Stock kernels break both rules, so a patch is held to one only where its base keeps it.
  */
 public final class PagingRules {
-    /** The pages that a full reclaim asks for beyond the program's, for the executor's own. */
+    /** The pages that a full reclaim asks for in addition to the program's. They cover the executor's own memory. */
     private static final int EXECUTOR_PAGES = 256;
 
-    /** The time in which a full reclaim comes to every page. */
-    private static final int FULL_MICROSECONDS = 100_000;
+    /** How long a full reclaim may run. That is enough for it to visit every page. */
+    private static final int FULL_RECLAIM_MICROSECONDS = 100_000;
 
-    /** With these, a call may end half-way, the VMAs are not known, or the pages are on no LRU list. */
-    private static final Set<Arg> UNJUDGED =
+    /**
+     * The arguments that make a program unfit for the rules: a call may end half-way, the VMAs are not known, or the
+     * pages are on no LRU list.
+     */
+    private static final Set<Arg> UNFIT_ARGS =
             EnumSet.of(Arg.UNCHECKED, Arg.HUGETLB, Arg.DEVICE, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.LIMIT);
 
-    /** These calls leave a reference to a page. */
-    private static final Set<CallType> PINNING = EnumSet.of(CallType.PIN, CallType.VMSPLICE, CallType.FILE_UDMABUF);
+    /** The calls that keep a reference to a page, so that reclaim cannot free it. */
+    private static final Set<CallType> PINNING_CALLS = EnumSet.of(CallType.PIN, CallType.VMSPLICE, CallType.FILE_UDMABUF);
 
+    /** The swap devices that a program can fill up. */
     private static final Set<String> SMALL_SWAP_DEVICES = Set.of("tiny", "one-slot", "file");
 
     private static final Set<Failure.Kind> KINDS =
@@ -54,26 +58,27 @@ public final class PagingRules {
 
     /** Whether the rules can judge a program, once it has {@code settled=checked}. */
     public static boolean canJudge(Program program) {
-        return UNJUDGED.stream().noneMatch(program::uses);
+        return UNFIT_ARGS.stream().noneMatch(program::uses);
     }
 
-    /** A reclaim, by process A, that asks for all pages of all processes. */
+    /** Returns a <i>full reclaim</i>: a call that asks the kernel to reclaim all pages of all processes. */
     public static Call fullReclaim(Memory memory) {
         int pages = EXECUTOR_PAGES + (int) vmas(memory).filter(Vma::mapped).count();
         return Call.of(CallType.RECLAIM)
                 .with(Arg.LEN, Math.min(pages, Arg.LEN.max()))
-                .with(Arg.WAIT, FULL_MICROSECONDS);
+                .with(Arg.WAIT, FULL_RECLAIM_MICROSECONDS);
     }
 
     /**
-     * Whether a full reclaim must take every page after these calls. Reclaim does not write the dirty pages of a disk.
+     * Whether a full reclaim after this program must free every page. It need not if swap can run out, if a page may be
+     * pinned or locked, or if the program has a file on a disk, whose dirty pages reclaim does not write.
      */
     public static boolean mustReclaimAll(Program program, Memory memory) {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
                 .toList();
         boolean mayLackSwap =
                 calls.stream().anyMatch(call -> call.has(Arg.SWAP) && SMALL_SWAP_DEVICES.contains(call.word(Arg.SWAP)));
-        boolean mayPin = calls.stream().anyMatch(call -> PINNING.contains(call.type()));
+        boolean mayPin = calls.stream().anyMatch(call -> PINNING_CALLS.contains(call.type()));
         return !mayLackSwap && !mayPin && !program.uses(Arg.FILE) && !hasLockedVma(memory);
     }
 
@@ -82,6 +87,7 @@ public final class PagingRules {
         return vmas(memory).anyMatch(vma -> vma.has(Vma.Flag.LOCKED));
     }
 
+    /** The VMA at each page of each live process. */
     private static Stream<Vma> vmas(Memory memory) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
@@ -104,9 +110,9 @@ public final class PagingRules {
         if (!canJudge(soFar)) {
             return null;
         }
-        boolean isReclaimed = endsInFullReclaim(soFar, memory) && mustReclaimAll(soFar, memory);
+        boolean mustBeReclaimed = endsInFullReclaim(soFar, memory) && mustReclaimAll(soFar, memory);
         for (PageState page : PageState.of(program, trace, number)) {
-            if (isReclaimed && takesMemory(page)) {
+            if (mustBeReclaimed && takesMemory(page)) {
                 Failure.Kind kind = page.has("present") ? Failure.Kind.STAYS_MAPPED : Failure.Kind.STAYS_CACHED;
                 return Failure.of(
                         kind,
@@ -121,6 +127,7 @@ public final class PagingRules {
         return null;
     }
 
+    /** Whether the last call, apart from {@code observe} calls, is a full reclaim. */
     private static boolean endsInFullReclaim(Program program, Memory memory) {
         Call last = program.calls().stream()
                 .filter(call -> call.type() != CallType.OBSERVE)
@@ -129,16 +136,22 @@ public final class PagingRules {
         return last.type() == CallType.RECLAIM && last.len() >= full.len() && last.get(Arg.WAIT) >= full.get(Arg.WAIT);
     }
 
-    /** mincore(2) also calls the zero page and some markers resident. */
+    /**
+     * Whether a page still takes up a frame. The zero page, special pages and guard markers do not, although pagemap or
+     * mincore(2) report them.
+     */
     private static boolean takesMemory(PageState page) {
         return page.has("present")
                 ? !page.has("zero") && !page.has("special")
                 : page.has("resident") && !page.has("guard");
     }
 
-    /** A kernel without kpageflags gives no page a flag. */
+    /**
+     * Whether a present small page in a locked VMA is not mlocked. A kernel without /proc/kpageflags shows no flags at
+     * all, so only pages that show {@code uptodate} are judged.
+     */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
-        boolean isSmall = page.has("uptodate") && !page.has("head") && !page.has("tail");
-        return vma.has(Vma.Flag.LOCKED) && page.has("present") && isSmall && !page.has("zero") && !page.has("mlocked");
+        boolean isSmallPage = page.has("uptodate") && !page.has("head") && !page.has("tail");
+        return vma.has(Vma.Flag.LOCKED) && page.has("present") && isSmallPage && !page.has("zero") && !page.has("mlocked");
     }
 }

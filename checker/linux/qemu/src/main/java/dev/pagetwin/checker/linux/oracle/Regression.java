@@ -18,17 +18,31 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The oracle that applies {@link Compatibility} to the runs of one program on a patched kernel and on its base. */
+/**
+ * Finds regressions: things that work on the base, which is the kernel without the patch, and no longer work on the
+ * patched kernel. The specification allows many results, so this oracle compares the runs of one program on both
+ * kernels. A regression is one of these:
+ *
+ * <ul>
+ *   <li>a call has a result or reads a value that {@link Compatibility} rejects, given what the base did;
+ *   <li>the program completes on the base, and ends early with the patch;
+ *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one.
+ * </ul>
+ *
+ * <p>A run on the base costs time, so callers first ask {@link #possible}, and only then {@link #between}.
+ */
 public final class Regression {
     private Regression() {}
 
     /**
-     * Whether the base has to be asked: from call {@code first} on, a run ends early, or has a result or a read that no
-     * rule judges.
+     * Whether a run on the patched kernel may show a regression, so that it is worth running the program on the base.
+     * That is so if it ends early, breaks a paging rule, or has a result that only a comparison can judge.
+     *
+     * @param first the first call to look at, counted from 1
      */
     public static boolean possible(Outcome outcome, int first) {
         Program program = outcome.program();
-        int last = Math.min(passed(outcome), Compatibility.comparableCalls(program));
+        int last = Math.min(callsBeforeFailure(outcome), Compatibility.comparableCalls(program));
         for (int number = first; number <= last; number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             if (completion == null) {
@@ -65,9 +79,9 @@ public final class Regression {
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
-        boolean underPressure = startedCalls.stream()
+        boolean hasIncomparableCall = startedCalls.stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
-        return startedCalls.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !underPressure;
+        return startedCalls.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !hasIncomparableCall;
     }
 
     /** Whether a failure says that a program completes only on the base. Its title is the reason for the early end. */
@@ -92,7 +106,8 @@ public final class Regression {
     }
 
     /**
-     * Returns the regression, or null. A base that has failed another oracle, or reads stale memory, sets no standard.
+     * Compares the runs of one program, and returns the first regression or null. Calls from the first failure on are
+     * not compared. Nor is it a regression to differ from a base that reads stale memory.
      */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
@@ -102,37 +117,39 @@ public final class Regression {
             }
             return endsEarly(patched) ? earlyEnd(patched) : brokenPagingRule(patched);
         }
-        Violation.Mismatch value = violation.mismatch();
-        if (baseReadsStaleMemory(value)) {
+        Violation.Mismatch mismatch = violation.mismatch();
+        if (baseReadsStaleMemory(mismatch)) {
             return null;
         }
-        String title = title(patched.program().calls().get(violation.call()), value);
-        return new Failure(Failure.Kind.REGRESSION, title, violation.call() + 1, violation.getMessage(), "", value, 0);
+        String title = title(patched.program().calls().get(violation.call()), mismatch);
+        return new Failure(Failure.Kind.REGRESSION, title, violation.call() + 1, violation.getMessage(), "", mismatch, 0);
     }
 
-    private static boolean baseReadsStaleMemory(Violation.Mismatch value) {
-        long onBase = value.allowed().get(0);
-        return switch (value.kind()) {
+    /** Whether the base's own value is garbage. In the mismatch of a comparison, the allowed value is the base's. */
+    private static boolean baseReadsStaleMemory(Violation.Mismatch mismatch) {
+        long onBase = mismatch.allowed().get(0);
+        return switch (mismatch.kind()) {
             case WRONG_DATA -> onBase == Protocol.STALE_DATA || onBase == Content.TORN;
             case WRONG_TAGS -> onBase == Protocol.STALE_TAG;
             default -> false;
         };
     }
 
-    private static String title(Call call, Violation.Mismatch value) {
-        if (Compatibility.isShortRead(call, value)) {
+    /** Names the regression in a call, such as {@code EINVAL from mremap}. */
+    private static String title(Call call, Violation.Mismatch mismatch) {
+        if (Compatibility.isShortRead(call, mismatch)) {
             return "short read of pagemap";
         }
-        if (Compatibility.dropsRefusal(call, value)) {
+        if (Compatibility.dropsRefusal(call, mismatch)) {
             return "dropped refusal of a tagged address in " + call.type().text();
         }
-        return switch (value.kind()) {
+        return switch (mismatch.kind()) {
             case WRONG_RESULT, WRONG_VMLCK ->
-                Errno.text(value.found()) + " from " + call.type().text();
+                Errno.text(mismatch.found()) + " from " + call.type().text();
             case WRONG_DATA, LOST_DATA -> "other data";
             case WRONG_TAGS, LOST_TAGS -> "other tags";
             case WRONG_FAULT ->
-                switch (Fault.values()[(int) value.found()]) {
+                switch (Fault.values()[(int) mismatch.found()]) {
                     case SIGBUS -> "spurious SIGBUS";
                     case SIGSEGV, TAG_CHECK -> "spurious SIGSEGV";
                     case ERROR -> "failed access";
@@ -141,40 +158,41 @@ public final class Regression {
         };
     }
 
-    /** Whether one kernel alone has the wrong value that a regression records. */
+    /** Whether a run has the wrong value or the early end that a regression records. This needs no run on the base. */
     public static boolean shownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
             return regression.subject().equals(outcome.abandoned());
         }
-        Violation.Mismatch value = regression.mismatch();
+        Violation.Mismatch mismatch = regression.mismatch();
         Trace.Completion completion = outcome.trace().completion(regression.call());
-        if (regression.kind() != Failure.Kind.REGRESSION || value == null || completion == null) {
+        if (regression.kind() != Failure.Kind.REGRESSION || mismatch == null || completion == null) {
             return false;
         }
-        if (value.kind() == Violation.Kind.WRONG_RESULT) {
-            return completion.seen().result() == value.found();
+        if (mismatch.kind() == Violation.Kind.WRONG_RESULT) {
+            return completion.seen().result() == mismatch.found();
         }
-        if (value.page() >= completion.seen().pages().size()) {
+        if (mismatch.page() >= completion.seen().pages().size()) {
             return false;
         }
-        Observation.Access access = completion.seen().pages().get(value.page());
-        if (value.kind() == Violation.Kind.WRONG_FAULT) {
-            return access.fault().ordinal() == value.found();
+        Observation.Access access = completion.seen().pages().get(mismatch.page());
+        if (mismatch.kind() == Violation.Kind.WRONG_FAULT) {
+            return access.fault().ordinal() == mismatch.found();
         }
-        Field field = value.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
-        return access.fault() == Fault.NONE && access.content().get(field, value.granule()) == value.found();
+        Field field = mismatch.kind() == Violation.Kind.WRONG_TAGS ? Field.TAG : Field.DATA;
+        return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
     /** The number of calls before the first failure. A failure that names no call may have come from any. */
-    private static int passed(Outcome outcome) {
+    private static int callsBeforeFailure(Outcome outcome) {
         return outcome.failures().stream()
                 .mapToInt(failure -> Math.max(0, failure.call() - 1))
                 .reduce(outcome.program().calls().size(), Math::min);
     }
 
+    /** Returns what each call before the first failure has observed, in a form that can be compared between kernels. */
     private static List<Observation> observations(Outcome outcome) {
         List<Observation> observations = new ArrayList<>();
-        for (Call call : outcome.program().calls().subList(0, passed(outcome))) {
+        for (Call call : outcome.program().calls().subList(0, callsBeforeFailure(outcome))) {
             Trace.Completion completion = outcome.trace().completion(observations.size() + 1);
             if (completion == null) {
                 break;
@@ -182,14 +200,17 @@ public final class Regression {
             observations.add(new Observation(
                     completion.seen().result(),
                     completion.seen().pages().stream()
-                            .map(page -> read(call, page))
+                            .map(page -> onlyWhatWasRead(call, page))
                             .toList()));
         }
         return observations;
     }
 
-    /** Keeps only what a call has read. The rest of the executor's message is left over from earlier ones. */
-    private static Observation.Access read(Call call, Observation.Access access) {
+    /**
+     * Keeps only the data and tags that a call has read. The executor reuses its buffer, so the rest is left over from
+     * earlier calls.
+     */
+    private static Observation.Access onlyWhatWasRead(Call call, Observation.Access access) {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {

@@ -25,11 +25,28 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs on a kernel, and applies the oracles. Apart from {@link #next} and {@link #growthNow}, every answer is
- * a function of its arguments, since it starts from the initial state. Not thread-safe.
+ * Runs programs on one kernel image in QEMU, and applies the oracles to each run. The search and triage reach a kernel
+ * through this class. Not thread-safe.
+ *
+ * <p>A program is a <i>setup</i>, which chooses settings such as the swap device, and a list of calls. The <i>initial
+ * state</i> is the guest right after its boot. The kernel <i>settles</i> when it finishes its deferred work. The main
+ * methods are:
+ *
+ * <ul>
+ *   <li>{@link #run}: runs a program from the initial state, with every oracle but the leak check;
+ *   <li>{@link #check}: the same with the leak check, which repeats the program;
+ *   <li>{@link #next}: runs a program in the state that the last one has left;
+ *   <li>{@link #pauseAfter} and {@link #resume}: stop after a program's calls, and try further calls from there.
+ * </ul>
+ *
+ * <p>Runs are deterministic: a method that starts from the initial state always gives the same answer. For the same
+ * reason, work is measured as {@link #cost()} and not in time. Its unit is one average call.
  */
 public final class Runner implements AutoCloseable {
-    /** How often a leak counter must have grown. A cache fills once or a few times, and a leak keeps growing. */
+    /**
+     * In how many readings a counter must have grown to count as a leak. A cache fills once or a few times, whereas a
+     * leak keeps growing.
+     */
     public static final int LEAK_READINGS = 6;
 
     /** The readings that suffice to pick a suspect, or while shrinking. */
@@ -50,7 +67,8 @@ public final class Runner implements AutoCloseable {
     /** The VMs that stay booted. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
 
-    private static final Call PLAIN = Call.of(CallType.SETUP);
+    /** The setup without any settings. */
+    private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final Vm.Image image;
     private final BitSet coverage = new BitSet();
@@ -66,13 +84,18 @@ public final class Runner implements AutoCloseable {
     /** The judgement of each paused trace. Hundreds of calls continue the same one. */
     private final Map<Trace, CallJudge.Prefix> prefixes = new WeakHashMap<>();
 
-    /** The programs whose result is the saved point of the last VM. */
-    private List<Program> saved = List.of();
+    /**
+     * The programs that had run when the current VM took its snapshot. A run after the same programs only restores it.
+     */
+    private List<Program> snapshotPrograms = List.of();
 
-    /** The outcome of the program that is paused at the saved point of the last VM, or null. */
-    private @Nullable Outcome paused;
+    /** The outcome of the program that is paused in the current VM's snapshot, or null. */
+    private @Nullable Outcome pausedOutcome;
 
-    private Call setup = PLAIN;
+    /** The setup of the latest program, which selects the current VM. */
+    private Call setup = DEFAULT_SETUP;
+
+    /** The kernel's symbols; null until they are first needed. */
     private @Nullable Symbols symbols;
     private long cost;
 
@@ -104,10 +127,11 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * The leak counters of a kernel that has finished its deferred work, or their drift.
+     * The result of reading the leak counters: their values or their drift, or else a crash.
      *
-     * @param crash what the kernel reported in that work, or null. Then there are no leak counters.
-     * @param ran if a program crashed the kernel, those since the initial state up to that one; else empty
+     * @param crash a crash while the programs were repeated or the counters read, or null. With a crash, {@code usage}
+     *     is empty.
+     * @param ran if a program has crashed the kernel, all programs from the initial state up to that one; else empty
      */
     public record Reading(Usage usage, @Nullable Failure crash, List<Program> ran) {
         Reading(Usage usage, @Nullable Failure crash) {
@@ -129,7 +153,7 @@ public final class Runner implements AutoCloseable {
         return coverage;
     }
 
-    /** The rules that were broken so far, and only ask for review. */
+    /** The rules that were broken so far, but are no failure: the report only asks for a review of them. */
     public Set<String> forReview() {
         return forReview;
     }
@@ -139,7 +163,7 @@ public final class Runner implements AutoCloseable {
         return errorsBetweenPrograms;
     }
 
-    /** The work done so far, in calls. Unlike time it is the same in every run. */
+    /** The work done so far, in average calls. Unlike time, it is the same in every run. */
     public long cost() {
         return cost;
     }
@@ -149,21 +173,22 @@ public final class Runner implements AutoCloseable {
         return START_COST + trace.instructions() / CALL_INSTRUCTIONS;
     }
 
-    /** The part of a setup that is decided at boot. Programs can follow each other only if it is equal. */
+    /** The part of a setup that is fixed at boot. Programs can follow each other in one VM only if they agree in it. */
     public static Call bootSettings(Call setup) {
-        return PLAIN.with(Arg.CPUS, setup.get(Arg.CPUS))
+        return DEFAULT_SETUP.with(Arg.CPUS, setup.get(Arg.CPUS))
                 .with(Arg.KMEM, setup.get(Arg.KMEM))
                 .with(Arg.RAM, setup.get(Arg.RAM));
     }
 
     /**
-     * Returns the VM that ran the last program, in the state that this has left. Boots one if there is none.
+     * Returns the current VM, in the state that the last program has left. Boots one if necessary.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public Vm vm() {
         Call settings = bootSettings(setup);
+        // Removing the VM and putting it back makes it the most recently used.
         Vm vm = vms.remove(settings);
         if (vm == null) {
             vm = boot(settings);
@@ -173,25 +198,26 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the executor's errors in the boot, which includes an empty program, and in reading the leak counters.
-     * Goes to the initial state.
+     * Returns the errors that the executor, our program in the guest, has while it boots and reads the leak counters.
+     * Leaves the VM in the initial state.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public List<ExecutorError> bootErrors() {
-        reset(PLAIN);
+        reset(DEFAULT_SETUP);
         CounterReader reader = new CounterReader(this);
         Failure crash = reader.read("").crash();
         if (crash != null) {
             throw new Crash(crash, vm().bootTrace().errors());
         }
-        reset(PLAIN);
+        reset(DEFAULT_SETUP);
         return Stream.concat(vm().bootTrace().errors().stream(), reader.errors().stream())
                 .distinct()
                 .toList();
     }
 
+    /** Boots a VM. If there are too many, releases the least recently used one first. */
     private Vm boot(Call settings) {
         if (vms.size() == MAX_VMS) {
             Map.Entry<Call, Vm> oldest = vms.entrySet().iterator().next();
@@ -205,7 +231,7 @@ public final class Runner implements AutoCloseable {
             vm.close();
             throw new Crash(failure, vm.bootTrace().errors());
         }
-        if (!settings.equals(PLAIN)) {
+        if (!settings.equals(DEFAULT_SETUP)) {
             errorsBetweenPrograms.addAll(vm.bootTrace().errors());
         }
         return vm;
@@ -219,37 +245,40 @@ public final class Runner implements AutoCloseable {
      */
     public void reset(Call nextSetup) {
         setup = nextSetup;
-        saved = List.of();
-        paused = null;
+        snapshotPrograms = List.of();
+        pausedOutcome = null;
         vm().reset();
     }
 
     /**
      * Runs a program in the state that the last one has left, with every oracle but the leak check.
      *
+     * @param profile whether the trace records the timing of each call
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public Outcome next(Program program, boolean profile) {
         setup = program.setup();
         Trace trace = vm().run(program, profile);
-        cost += cost(trace) / (setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1);
+        // Only programs that hibernate ask for the large RAM.
+        int speedup = setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1;
+        cost += cost(trace) / speedup;
         return judge(program, trace);
     }
 
     /**
-     * Goes to the state after a program's calls, with its processes alive. {@link Outcome#paused} tells whether it got
-     * there. A second call with the same program costs only a restore.
+     * Runs a program's calls from the initial state, and pauses it with its processes alive. {@link Outcome#paused}
+     * tells whether it got that far. Pausing after the same program again only restores a snapshot.
      *
-     * @param earlier a program after which the kernel settles first, or null
+     * @param earlier a program to run first, after which the kernel settles; or null
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
     public Outcome pauseAfter(@Nullable Program earlier, Program program) {
-        Outcome known = paused;
-        if (earlier == null && known != null && known.program().equals(program)) {
+        Outcome cached = pausedOutcome;
+        if (earlier == null && cached != null && cached.program().equals(program)) {
             vm().restore();
-            return known;
+            return cached;
         }
         reset(program.setup());
         Outcome before = earlier == null ? null : next(earlier, /* profile= */ false);
@@ -259,15 +288,16 @@ public final class Runner implements AutoCloseable {
         Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.paused()) {
             vm().save();
-            paused = earlier == null ? outcome : null;
+            pausedOutcome = earlier == null ? outcome : null;
         }
         return outcome;
     }
 
     /**
-     * Makes the further calls of a program that is paused, and pauses it again.
+     * Continues a paused program, and pauses it again.
      *
-     * @param unchecked whether one of the calls is undefined, so that only crashes count
+     * @param unchecked whether the specification leaves one of the calls undefined, so that only crashes count
+     * @param program the paused program with further calls appended
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
@@ -287,6 +317,9 @@ public final class Runner implements AutoCloseable {
         return judge(program.unchecked(), trace);
     }
 
+    /**
+     * Applies the oracles to a trace. If it has both a wrong value and a crash, decides which one is reported first.
+     */
     private Outcome judge(Program program, Trace trace) {
         Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), prefixes);
         Failure wrongValue = outcome.failure();
@@ -294,7 +327,7 @@ public final class Runner implements AutoCloseable {
         boolean stoppedInCall = stopped
                 && wrongValue == null
                 && outcome.judged() < program.calls().size();
-        Failure crash = crash(trace, stoppedInCall ? outcome.judged() + 1 : 0, outcome.monitoring());
+        Failure crash = findCrashOrBreach(trace, stoppedInCall ? outcome.judged() + 1 : 0, outcome.monitoring());
         if (crash == null) {
             return outcome;
         }
@@ -304,7 +337,10 @@ public final class Runner implements AutoCloseable {
         return outcome.failing(crash);
     }
 
-    /** A wrong value names its call, and so says more than a crash, unless a TLB rule was broken before it. */
+    /**
+     * Whether a wrong value says more about the bug than a crash in the same run. It normally does, since it names a
+     * call. The exceptions are a call that never returned, and a TLB rule that was broken no later.
+     */
     private static boolean isCloserToCause(Failure wrongValue, Failure crash, Trace trace) {
         boolean breachCameFirst =
                 crash.kind() == Failure.Kind.BREACH && 0 < crash.call() && crash.call() <= wrongValue.call();
@@ -329,7 +365,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome run(List<Program> earlier, Program program, boolean profile) {
-        if (!earlier.isEmpty() && earlier.equals(saved)) {
+        if (!earlier.isEmpty() && earlier.equals(snapshotPrograms)) {
             vm().restore();
         } else {
             reset(program.setup());
@@ -341,7 +377,7 @@ public final class Runner implements AutoCloseable {
             }
             if (!earlier.isEmpty()) {
                 vm().save();
-                saved = List.copyOf(earlier);
+                snapshotPrograms = List.copyOf(earlier);
             }
         }
         return next(program, profile);
@@ -358,10 +394,9 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs programs with every oracle. They have leaked if they leave a counter at another value than a setup alone
-     * does, and each repetition moves it further.
+     * Runs a program after earlier ones, with every oracle. {@link LeakDetector} describes the leak check.
      *
-     * @param readings how often a counter must have moved, at least 2
+     * @param readings in how many readings a counter must have moved to count as a leak; at least 2
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */
@@ -411,8 +446,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the drift of the counters after programs that have just run from the initial state. Its few readings
-     * suffice only to suspect a leak.
+     * Returns the drift of the leak counters for programs that have just run from the initial state. This takes only a
+     * few readings, which can raise the suspicion of a leak but not prove one.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -446,7 +481,7 @@ public final class Runner implements AutoCloseable {
         return new LeakDetector(this, idleUsage, programs);
     }
 
-    /** Counts work whose result was cached, as if it had been done now. */
+    /** Adds the cost and the coverage of work whose result came from a cache, as if it had been done now. */
     void account(long workCost, BitSet workCoverage) {
         cost += workCost;
         coverage.or(workCoverage);
@@ -492,12 +527,13 @@ public final class Runner implements AutoCloseable {
         return reading;
     }
 
+    /** Returns the crash or broken TLB rule in a trace that has no calls, such as that of settling; or null. */
     private @Nullable Failure crashOutsideCalls(Trace trace) {
-        return crash(trace, 0, Monitoring.of(List.of(), trace));
+        return findCrashOrBreach(trace, 0, Monitoring.of(List.of(), trace));
     }
 
     /** Adds a trace to the coverage. Returns its crash, or else its first broken TLB rule, or null. */
-    private @Nullable Failure crash(Trace trace, int call, Monitoring monitoring) {
+    private @Nullable Failure findCrashOrBreach(Trace trace, int call, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));
         forReview.addAll(monitoring.rules().forReview());
@@ -515,7 +551,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Trace read(String path) {
-        reset(PLAIN);
+        reset(DEFAULT_SETUP);
         Trace trace = vm().read(path);
         Failure crash = crashOutsideCalls(trace);
         if (crash != null) {
@@ -535,16 +571,17 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Returns the kernel's symbols. The first call resets the VM, so use this only for failures that count as a crash.
+     * Returns the kernel's symbols. The first call resets the VM, so call this only when the guest's state is no longer
+     * needed, as after a crash.
      */
     Symbols symbols() {
-        Symbols known = symbols;
-        if (known == null) {
+        Symbols cached = symbols;
+        if (cached == null) {
             reset(setup);
-            known = new Symbols(image.symbols(vm()));
-            symbols = known;
+            cached = new Symbols(image.symbols(vm()));
+            symbols = cached;
         }
-        return known;
+        return cached;
     }
 
     /** Releases the VMs. The next use takes others. */
@@ -552,7 +589,7 @@ public final class Runner implements AutoCloseable {
     public void close() {
         vms.forEach(image::release);
         vms.clear();
-        saved = List.of();
-        paused = null;
+        snapshotPrograms = List.of();
+        pausedOutcome = null;
     }
 }

@@ -33,13 +33,22 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * A {@link GuestState} as a state of the specification. Frames, slots and mappings keep their places in its lists. Each
- * frame is a folio of its own, all mappings are in one address space, and there is no data.
+ * Translates a {@link GuestState}, the frames, swap slots and mappings that our QEMU plugin has read from a kernel,
+ * into a {@link Machine} of the specification. {@link StateChecks} can then apply the specification's invariants to it.
+ *
+ * <p>The n-th frame, slot or mapping of the guest becomes PFN, slot or virtual address n. The translation keeps only
+ * what the invariants need:
+ *
+ * <ul>
+ *   <li>Each frame is a folio of its own, and has no data.
+ *   <li>All mappings are in one address space.
+ *   <li>All file pages are in one file. Frame n is at offset n, and the swapped-out shmem pages follow the frames.
+ * </ul>
  */
 final class StateAbstraction {
     private static final MmId MM = MmId.of(0);
 
-    /** The bits of a descriptor that matter here are the same for every page size. */
+    /** The page size for decoding descriptors. The bits that matter here are the same for every page size. */
     private static final int ANY_PAGE_SIZE = 4096;
 
     private final GuestState guest;
@@ -55,6 +64,7 @@ final class StateAbstraction {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
         int vas = Math.max(frames, guest.mappings().size());
+        // Only the numbers of addresses, frames, slots and file offsets (frames + slots) matter. The rest is minimal.
         Bounds bounds = new Bounds(1, vas, frames, slots, 1, 1, 1, Profile.DEFAULT, frames + slots, 0, 1, 0, List.of());
         StateAbstraction state = new StateAbstraction(guest, Machine.boot(bounds));
         for (int i = 0; i < guest.frames().size(); i++) {
@@ -70,36 +80,40 @@ final class StateAbstraction {
         return state.machine;
     }
 
-    /** A PMD mapping, scaled down to its first and its last page. */
+    /**
+     * Returns a machine for one PMD mapping, scaled down to two pages: its first and its last. They are one folio of
+     * order 1 if the guest has them in one folio, and otherwise two folios of order 0.
+     */
     static Machine pmdMapping(Mapping mapping) {
-        Machine machine = Machine.boot(new Bounds(1, 2, 2, 2, 1, 1, 1, Profile.DEFAULT).withOrder(1));
-        for (int i = 0; i < 2; i++) {
-            if (i < mapping.blockFolios()) {
-                // The two pages are one folio of order 1, or two of order 0.
-                machine = machine.withFolio(Pfn.of(i), Folio.of(2 - mapping.blockFolios()));
+        int pages = 2;
+        int folios = mapping.blockFolios();
+        int folioOrder = pages - folios;
+        Machine machine = Machine.boot(new Bounds(1, pages, pages, pages, 1, 1, 1, Profile.DEFAULT).withOrder(1));
+        for (int i = 0; i < pages; i++) {
+            if (i < folios) {
+                machine = machine.withFolio(Pfn.of(i), Folio.of(folioOrder));
             }
-            machine = machine.withPte(
-                    MM, Va.of(i), new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false));
+            Pte pte = new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false);
+            machine = machine.withPte(MM, Va.of(i), pte);
         }
         return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
     }
 
+    /** Adds a frame's page. If the frame has an owner, also adds its folio, and its place in the file or its pin. */
     private void addFrame(Pfn id, Frame frame) {
 
         machine = machine.withPage(id, new Page(0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE)));
         if (frame.is(Flag.FREE) || frame.is(Flag.OWNERLESS)) {
             return;
         }
-        machine = machine.withFolio(
-                id, Folio.of(0).withSlot(frame.slot() == GuestState.NO_SLOT ? null : slot(frame.slot())));
+        SlotId swapCacheSlot = frame.slot() == GuestState.NO_SLOT ? null : slotIdOf(frame.slot());
+        machine = machine.withFolio(id, Folio.of(0).withSlot(swapCacheSlot));
         if (!frame.is(Flag.ANONYMOUS)) {
             machine = machine.withFile(machine.file().with(Offset.of(id.index()), new FileEntry.Resident(id)));
         } else if (frame.is(Flag.PINNED)) {
             Mm mm = machine.mm(MM);
-            machine = machine.withMm(
-                    MM,
-                    mm.withPins(mm.pins()
-                            .with(Va.of(id.index()), new PinnedPage(id, /* write= */ false, /* placed= */ false))));
+            PinnedPage pin = new PinnedPage(id, /* write= */ false, /* placed= */ false);
+            machine = machine.withMm(MM, mm.withPins(mm.pins().with(Va.of(id.index()), pin)));
         }
     }
 
@@ -110,7 +124,10 @@ final class StateAbstraction {
         return frame.is(Flag.TAG_LOCK) ? TagState.LOCKED : TagState.UNTAGGED;
     }
 
-    /** The swap cache is not searched, so a slot that only an unknown page holds counts as one of the slot cache. */
+    /**
+     * Returns the state of a slot. The plugin does not search the swap cache. So a slot that the kernel marks as
+     * cached, but that no reported frame holds, is taken to be in the swap slot cache.
+     */
     private SlotState slotState(SlotId id, Use use) {
         if (use == Use.FREE) {
             return SlotState.FREE;
@@ -129,10 +146,10 @@ final class StateAbstraction {
 
     private Pte pte(Mapping mapping) {
         if (mapping.slot() != GuestState.NO_SLOT) {
-            return new Pte.Swap(slot(mapping.slot()), mapping.exclusive());
+            return new Pte.Swap(slotIdOf(mapping.slot()), mapping.exclusive());
         }
         Pfn page =
-                Pfn.of(first(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
+                Pfn.of(indexOfFirst(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
 
         Descriptor bits = MmuTrace.leaf(mapping.descriptor(), ANY_PAGE_SIZE);
         Prot prot = Prot.NONE;
@@ -142,11 +159,11 @@ final class StateAbstraction {
         return new Pte.Present(page, prot, bits != null && bits.tagged(), /* dirty= */ false);
     }
 
-    private SlotId slot(long entry) {
-        return SlotId.of(first(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
+    private SlotId slotIdOf(long entry) {
+        return SlotId.of(indexOfFirst(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
     }
 
-    private static int first(int size, IntPredicate test) {
+    private static int indexOfFirst(int size, IntPredicate test) {
         for (int i = 0; i < size; i++) {
             if (test.test(i)) {
                 return i;
@@ -156,31 +173,25 @@ final class StateAbstraction {
     }
 
     /**
-     * Returns the kernel's own counts. LRU batches, pipes and buffers hold references that cannot be counted from
-     * outside, so only too few are reported.
+     * Returns the kernel's own reference counts, map counts and swap counts, for the invariants to compare with the
+     * machine. LRU batches, pipes and buffers hold references that the plugin cannot see. So a reference count is
+     * capped at the expected one, and only a count that is too low can fail.
      */
     static Accounting accounting(GuestState guest, Machine machine) {
         List<Frame> frames = guest.frames();
         List<GuestState.Slot> slots = guest.slots();
         List<Pfn> pfns = machine.bounds().pfns();
-        return new Accounting(
-                IdMap.of(
-                        pfns,
-                        id -> frames.isEmpty()
-                                ? 0
-                                : (int) Math.min(frames.get(id.index()).references(), machine.references(id))),
-                IdMap.of(
-                        pfns,
-                        id -> frames.isEmpty()
-                                ? 0
-                                : (int) frames.get(id.index()).mapcount()),
-                IdMap.of(
-                        machine.bounds().slotIds(),
-                        id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count()),
-                IdMap.empty(List.of()),
-                freeSlotsWithTags(slots));
+        // If the guest has no frames or no slots, the machine has a placeholder, whose counts are 0.
+        IdMap<Pfn, Integer> references = IdMap.of(
+                pfns,
+                id -> frames.isEmpty() ? 0 : (int) Math.min(frames.get(id.index()).references(), machine.references(id)));
+        IdMap<Pfn, Integer> mapCounts = IdMap.of(pfns, id -> frames.isEmpty() ? 0 : (int) frames.get(id.index()).mapcount());
+        IdMap<SlotId, Integer> swapCounts = IdMap.of(
+                machine.bounds().slotIds(), id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count());
+        return new Accounting(references, mapCounts, swapCounts, IdMap.empty(List.of()), freeSlotsWithTags(slots));
     }
 
+    /** The names of the free slots that still have saved tags, which is leaked tag storage. */
     private static List<String> freeSlotsWithTags(List<GuestState.Slot> slots) {
         List<String> names = new ArrayList<>();
         for (int i = 0; i < slots.size(); i++) {

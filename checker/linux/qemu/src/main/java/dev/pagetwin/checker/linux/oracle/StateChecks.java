@@ -29,7 +29,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The specification's invariants, applied to the states of a trace.
+ * The result of checking the specification's invariants on a real kernel, and the code that checks them.
+ *
+ * <p>After each call, our QEMU plugin reads the kernel's frames, swap slots and mappings into a {@link GuestState}.
+ * {@link StateAbstraction} translates that into a state of the specification, on which the same invariants and monitors
+ * run as on the model. Only those run that declare that a kernel's state suffices for them. A failure is then described
+ * in the guest's terms again.
  *
  * @param reached how often each invariant's precondition held, by its name
  * @param failure the first broken invariant, or null
@@ -44,7 +49,9 @@ public record StateChecks(
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
             .filter(property -> CHECKED.containsKey(property.name()))
             .toList();
-    private static final Invariant ONE_FOLIO = INVARIANTS.stream()
+
+    /** The invariant that a PMD maps one folio. Each PMD mapping is checked on a small machine of its own. */
+    private static final Invariant PMD_MAPS_ONE_FOLIO = INVARIANTS.stream()
             .filter(property -> property.name().equals("PmdMapsOneFolio"))
             .findFirst()
             .orElseThrow();
@@ -66,6 +73,7 @@ public record StateChecks(
         return Map.copyOf(parts);
     }
 
+    /** The part of the guest's state that a check needs; null if the check does not work on such a state. */
     private static @Nullable Part partFor(KernelCheck check) {
         return switch (check.basis()) {
             case PAGES -> Part.PAGES;
@@ -87,6 +95,9 @@ public record StateChecks(
         return new StateChecks(reached, null);
     }
 
+    /**
+     * Checks the state after one call, and counts the checks in {@code reached}. Returns the first failure, or null.
+     */
     private static @Nullable Failure check(GuestState guest, int call, Map<String, Long> reached) {
         if (guest.frames().isEmpty() && guest.slots().isEmpty()) {
             return null;
@@ -107,11 +118,12 @@ public record StateChecks(
             GuestState guest, Machine machine, Accounting accounting, int call, Map<String, Long> reached) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
-            if (hasSubject(guest, CHECKED.getOrDefault(invariant.name(), Part.PAGES))) {
+            if (hasAnythingToCheck(guest, CHECKED.getOrDefault(invariant.name(), Part.PAGES))) {
                 invariant.judge(machine, accounting, checks);
             }
-            if (count(invariant.name(), checks, reached)) {
-                return failure(call, invariant.name(), place(guest, checks), invariant.sentence());
+            addCounts(invariant.name(), checks, reached);
+            if (!checks.broken().isEmpty()) {
+                return failure(call, invariant.name(), describeFailedPlace(guest, checks), invariant.sentence());
             }
         }
         return null;
@@ -122,10 +134,11 @@ public record StateChecks(
         for (Mapping mapping : guest.mappings()) {
             Checks checks = new Checks();
             if (mapping.pmd()) {
-                ONE_FOLIO.judge(StateAbstraction.pmdMapping(mapping), accounting, checks);
+                PMD_MAPS_ONE_FOLIO.judge(StateAbstraction.pmdMapping(mapping), accounting, checks);
             }
-            if (count(ONE_FOLIO.name(), checks, reached)) {
-                return failure(call, ONE_FOLIO.name(), text(guest, mapping), ONE_FOLIO.sentence());
+            addCounts(PMD_MAPS_ONE_FOLIO.name(), checks, reached);
+            if (!checks.broken().isEmpty()) {
+                return failure(call, PMD_MAPS_ONE_FOLIO.name(), describe(guest, mapping), PMD_MAPS_ONE_FOLIO.sentence());
             }
         }
         return null;
@@ -135,16 +148,20 @@ public record StateChecks(
             GuestState guest, Machine machine, int call, Map<String, Long> reached) {
         for (Monitor monitor : MONITORS) {
             Checks checks = new Checks();
-            monitor.judge(machine, blocks(guest), checks);
-            if (count(monitor.name(), checks, reached)) {
-                return failure(call, monitor.name(), place(guest, checks), monitor.sentence());
+            monitor.judge(machine, contpteBlockEvents(guest), checks);
+            addCounts(monitor.name(), checks, reached);
+            if (!checks.broken().isEmpty()) {
+                return failure(call, monitor.name(), describeFailedPlace(guest, checks), monitor.sentence());
             }
         }
         return null;
     }
 
-    /** A machine has at least one frame and one slot, which must not count as checked. */
-    private static boolean hasSubject(GuestState guest, Part part) {
+    /**
+     * Whether the guest has any object of the kind that an invariant is about. Otherwise the invariant would see only
+     * the machine's placeholder frame or slot, which must not count as a check.
+     */
+    private static boolean hasAnythingToCheck(GuestState guest, Part part) {
         return switch (part) {
             case PAGES -> !guest.frames().isEmpty() || guest.mappings().stream().anyMatch(Mapping::exclusive);
             case SWAP_SLOTS -> !guest.slots().isEmpty();
@@ -159,15 +176,18 @@ public record StateChecks(
         return new StateChecks(counts, failure);
     }
 
-    /** Adds the checks of one invariant to {@code reached}, and returns whether one has failed. */
-    private static boolean count(String name, Checks checks, Map<String, Long> reached) {
+    /** Adds the number of checks that one invariant has made to {@code reached}. */
+    private static void addCounts(String name, Checks checks, Map<String, Long> reached) {
         if (checks.reached() > 0) {
             reached.merge(name, checks.reached(), Long::sum);
         }
-        return !checks.broken().isEmpty();
     }
 
-    private static List<HardwareEvent> blocks(GuestState guest) {
+    /**
+     * Returns an event for each contpte block, for the monitors to judge. Only the number of folios in the block is
+     * real. The translation and the PFNs are stand-ins.
+     */
+    private static List<HardwareEvent> contpteBlockEvents(GuestState guest) {
         HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
                 Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
         return guest.mappings().stream()
@@ -185,39 +205,45 @@ public record StateChecks(
     }
 
     /**
-     * Describes where the first check has failed. The specification names the place by ids, of which the last is a
-     * mapping, a slot, a frame, or an offset in the file, where the slots follow the frames.
+     * Describes the mapping, slot or frame at which the first check has failed.
+     *
+     * <p>The specification names a place by a list of ids, such as {@code v2}. The last id decides: its letter gives
+     * the kind of object, and its number the index in the guest's list. An offset in the file stands for a frame or,
+     * beyond the frames, for a slot; see {@link StateAbstraction}.
      */
-    private static String place(GuestState guest, Checks checks) {
+    private static String describeFailedPlace(GuestState guest, Checks checks) {
         List<Object> place = checks.broken().get(0).parts();
             String id = place.isEmpty() ? "" : String.valueOf(place.get(place.size() - 1));
         int index = Integer.parseInt(id.substring(1));
         int frames = Math.max(1, guest.frames().size());
         return switch (id.charAt(0)) {
-            case 'v' -> text(guest, guest.mappings().get(index));
-            case 's' -> text(guest, guest.slots().get(index));
+            // A virtual address.
+            case 'v' -> describe(guest, guest.mappings().get(index));
+            // A swap slot.
+            case 's' -> describe(guest, guest.slots().get(index));
+            // A PFN, or an offset in the file.
             default ->
                 index < frames
-                        ? text(guest, guest.frames().get(index))
-                        : text(guest, guest.slots().get(index - frames));
+                        ? describe(guest, guest.frames().get(index))
+                        : describe(guest, guest.slots().get(index - frames));
         };
     }
 
-    private static String text(GuestState guest, Mapping mapping) {
+    private static String describe(GuestState guest, Mapping mapping) {
         String target = Stream.concat(
                         guest.slots().stream()
                                 .filter(slot -> slot.entry() == mapping.slot())
-                                .map(slot -> text(guest, slot)),
+                                .map(slot -> describe(guest, slot)),
                         guest.frames().stream()
                                 .filter(frame -> frame.pfn() == mapping.pfn())
-                                .map(frame -> text(guest, frame)))
+                                .map(frame -> describe(guest, frame)))
                 .findFirst()
                 .orElse("");
         return "the entry 0x" + Long.toHexString(mapping.descriptor()) + " for address 0x"
                 + Long.toHexString(mapping.address()) + " refers to " + target;
     }
 
-    private static String text(GuestState guest, Frame frame) {
+    private static String describe(GuestState guest, Frame frame) {
         long mappings = guest.mappings().stream()
                 .filter(mapping -> mapping.pfn() == frame.pfn())
                 .count();
@@ -231,7 +257,7 @@ public record StateChecks(
                 + Phrases.count(mappings, "PTE");
     }
 
-    private static String text(GuestState guest, GuestState.Slot slot) {
+    private static String describe(GuestState guest, GuestState.Slot slot) {
         long entries = guest.mappings().stream()
                 .filter(mapping -> mapping.slot() == slot.entry())
                 .count();

@@ -9,8 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The committed baselines of stock kernels. {@code 7.3.txt} serves a whole stable series, and {@code before-7.3.9.txt}
- * has the bugs of that series that 7.3.9 has fixed.
+ * Finds the committed baselines of stock kernels. A <i>baseline</i> is a file that lists known bugs, so that they are
+ * not reported as new.
+ *
+ * <p>The file's name says where it applies. {@code 7.3.txt} has the bugs of the whole stable series 7.3, and
+ * {@code before-7.3.9.txt} has those that 7.3.9 has fixed.
  */
 public final class StockBaselines {
     private static final String BEFORE = "before-";
@@ -28,8 +31,13 @@ public final class StockBaselines {
     public static List<Path> ofSeries(String kernel) {
         int[] version = version(kernel);
         return all().stream()
-                .filter(file -> Arrays.equals(version(name(file)), 0, 2, version, 0, 2))
+                .filter(file -> isSameSeries(version(name(file)), version))
                 .toList();
+    }
+
+    /** Whether two versions agree in their first two numbers. */
+    private static boolean isSameSeries(int[] first, int[] second) {
+        return first[0] == second[0] && first[1] == second[1];
     }
 
     /**

@@ -20,6 +20,7 @@ final class Symbols {
     /** Parses the text of {@code /proc/kallsyms}, which may be empty. */
     Symbols(String kallsyms) {
         for (String line : kallsyms.lines().toList()) {
+            // A line has the address, the type and the name, as in "ffff800080010000 T _stext".
             String[] words = line.replace('\t', ' ').split(" ");
             if (words.length > 2
                     && words[0].length() == ADDRESS_DIGITS
@@ -31,6 +32,7 @@ final class Symbols {
 
     /** Returns {@code function+0xoffset}, or the bare address. */
     String frame(long address) {
+        // Kernel addresses have the top bit set.
         boolean inKernel = address < 0;
         Map.Entry<Long, String> symbol = inKernel ? names.floorEntry(address) : null;
         return symbol == null

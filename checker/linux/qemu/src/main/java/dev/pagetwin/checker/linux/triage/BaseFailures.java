@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The failures that the base has shown. One search hands them to the next, which might else blame the patch for one of
- * them.
+ * The failures that the base, the kernel without the patch, has shown. One search hands them to the next, which could
+ * otherwise blame the patch for one of them.
  *
  * @param confirmed the bugs that a judge has seen on the base
  * @param examples programs with which the base has failed

@@ -33,39 +33,51 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Asks whether the base has a bug, although the failing programs themselves do not show it there. The patch is blamed
- * only if no variation of them shows the bug on the base.
+ * The last stage of a {@link Judge}'s work. A failure repeats on the patched kernel, and the same programs do not show
+ * it on the base, the kernel without the patch. The base may have the bug all the same, since a harmless patch shifts
+ * timing, page frames and allocations. So this class varies the programs, and blames the patch only if no variant shows
+ * the bug on the base. {@link #judge} lists the questions that it asks.
+ *
+ * <p>A <i>sweep</i> runs one family of variants on the base, until one shows the bug or a budget is spent. Budgets are
+ * in the unit of {@link Runner#cost()}.
+ *
+ * <p>The inquiry also decides whether a failure may be shown in public. If it could be a security bug, and resembles a
+ * bug of the base, its program might work against released kernels. It is then kept private, unless it is
+ * <i>cleared</i>: all sweeps have run to their end without finding it on the base.
  */
 final class BaseInquiry {
-    /**
-     * The work on nearby programs for a failure that resembles one of the base's, in calls. See {@link Runner#cost()}.
-     */
+    /** The budget for nearby programs, if the failure resembles one of the base. */
     private static final int NEARBY_BUDGET = 120_000;
 
-    /** The same limit for any other failure. The search may not have met a bug of the base yet. */
+    /**
+     * The budget for nearby programs for any other failure. The base may have a bug that the search has not met yet.
+     */
     private static final int SHORT_NEARBY_BUDGET = 12_000;
 
-    /**
-     * The limit for each sweep that must finish before a failure is shown. It only bounds programs whose calls are very
-     * slow.
-     */
+    /** The budget for each sweep that must finish to clear a failure. Only programs with very slow calls use it up. */
     private static final int CLEARING_BUDGET = 500_000;
 
-    /** The work on nearby programs grows with the square of the calls. No budget would clear a longer program. */
+    /**
+     * The longest program that is worth trying to clear. The work on nearby programs grows with the square of its
+     * calls.
+     */
     private static final int MAX_CLEARED_CALLS = 24;
 
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
+    /** The patched kernel. */
     private final Runner tested;
     private final Runner base;
+
+    /** The features of the patched kernel. */
     private final Capabilities kernel;
     private final BaseKnowledge known;
     private final Stop stop;
     private final Finding finding;
 
     /** The finding without the calls after its failure. */
-    private final Finding cut;
+    private final Finding trimmed;
 
     /** How often the leak counters are read in a run of a variant. */
     private final int readings;
@@ -82,13 +94,16 @@ final class BaseInquiry {
         this.known = known;
         this.stop = stop;
         this.finding = finding;
-        this.cut = finding.cut();
-        this.readings = cut.readingsOn(tested);
+        this.trimmed = finding.cut();
+        this.readings = trimmed.readingsOn(tested);
     }
 
-    /** Asks the questions in order, the cheap ones first, until one has an answer. */
+    /**
+     * Asks the questions in order, the cheap ones first. Each returns a judgement if it settles the matter, and is
+     * empty otherwise.
+     */
     TriageResult judge() {
-        Judgement judgement = lateCrash()
+        Judgement judgement = crashInLeakCheck()
                 .or(this::otherFailure)
                 .or(this::otherSlabCache)
                 .or(this::otherTiming)
@@ -103,34 +118,40 @@ final class BaseInquiry {
         return timingHarmsBase;
     }
 
-    /** A crash may come only while a leak check repeats the calls. The base then gets as many runs. */
-    private Optional<Judgement> lateCrash() {
+    /**
+     * A crash that is known of the base may come only while the leak check repeats the calls. So this gives the base
+     * the full number of repetitions.
+     */
+    private Optional<Judgement> crashInLeakCheck() {
         Failure failure = finding.failure();
         if (!known.covers(finding) || !failure.crashed() || failure.call() != 0 || readings == 0) {
             return Optional.empty();
         }
-        Failure onBase = cut.runOn(base, Runner.LEAK_READINGS).failure();
+        Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
         boolean crashes = onBase != null && onBase.sameAs(failure) && onBase.crashed();
         boolean leaks = onBase != null && onBase.kind() == Failure.Kind.LEAK;
-        log(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
+        logAttempt(Question.MORE_REPETITIONS, crashes || leaks ? Answer.FAILS : Answer.NOT_SHOWN);
         if (crashes) {
             return confirmedOnBase(Rule.SAME_ON_BASE);
         }
         return leaks ? unconfirmed(Reason.BASE_FAILS_OTHERWISE) : Optional.empty();
     }
 
-    /** The base may fail on the same programs in another way. */
+    /**
+     * Whether the base fails on the same programs in another way. A crash there, or a failure of the same oracle that
+     * comes no later, excuses the patch. A failure of another oracle makes the kernels incomparable.
+     */
     private Optional<Judgement> otherFailure() {
-        Failure onBase = baseFailureExceptLeak(cut);
+        Failure onBase = baseFailureExceptLeak(trimmed);
         if (onBase == null) {
-            log(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
+            logAttempt(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
         if (known.lacksACall(base, finding)) {
-            log(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
+            logAttempt(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
-        log(Question.OTHER_FAILURE, Answer.FAILS);
+        logAttempt(Question.OTHER_FAILURE, Answer.FAILS);
         if (onBase.crashed() || explains(onBase, finding.failure())) {
             known.confirm(Signature.of(onBase));
             return Optional.of(new Known(finding, Rule.BASE_FAILS_TOO));
@@ -148,15 +169,15 @@ final class BaseInquiry {
         if (!isSlabLeak(finding.failure())) {
             return Optional.empty();
         }
-        List<Failure> withPatch = cut.runOn(tested, Runner.LEAK_READINGS).allFailures();
-        for (Failure onBase : cut.runOn(base, Runner.LEAK_READINGS).allFailures()) {
+        List<Failure> withPatch = trimmed.runOn(tested, Runner.LEAK_READINGS).allFailures();
+        for (Failure onBase : trimmed.runOn(base, Runner.LEAK_READINGS).allFailures()) {
             boolean moved = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
             if (moved && onBase.amount() >= finding.failure().amount()) {
-                log(Question.OTHER_SLAB_CACHE, Answer.FAILS);
+                logAttempt(Question.OTHER_SLAB_CACHE, Answer.FAILS);
                 return confirmedOnBase(Rule.BASE_FAILS_TOO);
             }
         }
-        log(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
+        logAttempt(Question.OTHER_SLAB_CACHE, Answer.NOT_SHOWN);
         return Optional.empty();
     }
 
@@ -167,9 +188,10 @@ final class BaseInquiry {
                         .isPresent();
     }
 
+    /** Whether the base has the failure with another delay or fail-nth. */
     private Optional<Judgement> otherTiming() {
-        int budget = deservesClearing() ? CLEARING_BUDGET : Timing.BUDGET;
-        Finding retimed = sweep(Question.OTHER_TIMING, budget, Timing.variants(base, cut, budget), this::showsRetimed);
+        int budget = isWorthClearing() ? CLEARING_BUDGET : Timing.BUDGET;
+        Finding retimed = sweep(Question.OTHER_TIMING, budget, Timing.variants(base, trimmed, budget), this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
@@ -179,13 +201,19 @@ final class BaseInquiry {
         return Optional.of(new Known(finding, Rule.OTHER_TIMING));
     }
 
-    private boolean showsRetimed(Finding variant) {
+    /**
+     * Whether the base shows the failure in a variant. Also notes if the variant shows any possible security bug there.
+     */
+    private boolean baseShowsRetimed(Finding variant) {
         List<Failure> failures = variant.runOn(base, readings).allFailures();
         timingHarmsBase |= failures.stream().anyMatch(found -> found.sensitive() && found.kind() != Failure.Kind.LEAK);
-        return includes(failures, variant.failure());
+        return containsFailure(failures, variant.failure());
     }
 
-    /** Counts the allocations whose failure causes the leak. One that the base has must not hide another. */
+    /**
+     * Counts the values of fail-nth with which a kernel has the leak; 0 for any other failure. A patch that adds a
+     * leaking error path must not be excused by one that the base has.
+     */
     private long leakingErrorPaths(Runner runner, Finding leak) {
         if (!isLeak()) {
             return 0;
@@ -195,25 +223,30 @@ final class BaseInquiry {
                 .count();
     }
 
+    /** Whether the base has the failure when the program starts later and gets other page frames. */
     private Optional<Judgement> otherFrames() {
         if (isLeak()) {
-            // The added program could fill a cache, which a few readings cannot tell from a leak.
+            // A disturbance adds a program, which could fill a cache. A few readings cannot tell that from a leak.
             return Optional.empty();
         }
-        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(cut));
-        Finding disturbed = sweepWithin(
+        Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
+        Finding disturbed = boundedSweep(
                 Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, readings));
         return disturbed == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_FRAMES);
     }
 
+    /**
+     * Whether the base has the failure with other settings for swap or reclaim. Only asked for a bug that it is known
+     * to have.
+     */
     private Optional<Judgement> otherSettings() {
         if (!known.covers(finding)) {
             return Optional.empty();
         }
         Stream<Finding> variants = otherSetups().stream()
-                .map(setup -> new Program(setup, cut.program().calls()))
+                .map(setup -> new Program(setup, trimmed.program().calls()))
                 .filter(program -> kernel.lacks(program) == null && program.equals(program.defined()))
-                .map(cut::with);
+                .map(trimmed::with);
         Finding other = sweep(
                 Question.OTHER_SETTINGS,
                 Integer.MAX_VALUE,
@@ -223,7 +256,7 @@ final class BaseInquiry {
     }
 
     private List<Call> otherSetups() {
-        Call setup = cut.program().setup();
+        Call setup = trimmed.program().setup();
         List<Call> setups = new ArrayList<>();
         setups.add(setup.with(Arg.ZSWAP, !setup.has(Arg.ZSWAP)));
         setups.add(setup.with(Arg.READAHEAD, setup.is(Arg.READAHEAD, "none") ? "vma" : "none"));
@@ -233,91 +266,99 @@ final class BaseInquiry {
         return setups;
     }
 
+    /** For a leak, whether both kernels leak exactly the recorded amount in a variant. True for any other failure. */
     private boolean patchAddsNoLeak(Finding variant) {
         return !isLeak() || showsAgain(base, variant) && showsAgain(tested, variant);
     }
 
     /** The base may show a known bug only in the calls after the failure. */
     private Optional<Judgement> laterFailure() {
-        if (!known.covers(finding) || cut.equals(finding)) {
+        if (!known.covers(finding) || trimmed.equals(finding)) {
             return Optional.empty();
         }
         boolean failsLater = baseFailureExceptLeak(finding) != null;
-        log(Question.LATER_CALLS, failsLater ? Answer.FAILS : Answer.NOT_SHOWN);
+        logAttempt(Question.LATER_CALLS, failsLater ? Answer.FAILS : Answer.NOT_SHOWN);
         return failsLater ? unconfirmed(Reason.BASE_FAILS_LATER) : Optional.empty();
     }
 
     /**
-     * A harmless patch can make a bug of the base easier to reach, so that the base needs one call more, or another
-     * order.
+     * The last question, which always gives a judgement. A harmless patch can make a bug of the base easier to reach,
+     * so that the base needs one call more, or another order. This tries such {@link NearbyPrograms} on the base.
      */
     private Judgement nearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
             return new New(finding, !timingHarmsBase);
         }
-        if (sweepWithin(Question.NEARBY_PROGRAMS, nearbyBudget(), nearby(), variant -> hasBugOfBase(variant.program()))
-                != null) {
+        Finding failingOnBase = boundedSweep(Question.NEARBY_PROGRAMS, nearbyBudget(), nearbyVariants(), variant -> hasBugOfBase(variant.program()));
+        if (failingOnBase != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
-        boolean ruledOut = finished(Question.NEARBY_PROGRAMS) && !Timing.matters(cut);
+        boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.matters(trimmed);
         if (!ruledOut
                 && known.isConfirmed(finding)
                 && finding.failure().source().inKernel()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
-        boolean retimes = Timing.matters(cut) && deservesClearing() && isCleared();
+        // If only the timing of the nearby programs is left to rule out, vary that too.
+        boolean retimes = Timing.matters(trimmed) && isWorthClearing() && isCleared();
         if (retimes
-                && sweepWithin(Question.NEARBY_TIMING, CLEARING_BUDGET, nearby(), this::hasBugOfBaseRetimed) != null) {
+                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::hasBugOfBaseRetimed) != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         return new New(finding, isCleared());
     }
 
-    private Stream<Finding> nearby() {
-        return NearbyPrograms.of(cut.program(), known.exampleCalls(finding.failure()), kernel)
-                .map(cut::with);
+    private Stream<Finding> nearbyVariants() {
+        return NearbyPrograms.of(trimmed.program(), known.exampleCalls(finding.failure()), kernel)
+                .map(trimmed::with);
     }
 
     private int nearbyBudget() {
-        if (deservesClearing()) {
+        if (isWorthClearing()) {
             return CLEARING_BUDGET;
         }
         return known.resembles(finding) ? NEARBY_BUDGET : SHORT_NEARBY_BUDGET;
     }
 
-    /** Whether the failure stays private unless the sweeps finish, and is short enough for that. */
-    private boolean deservesClearing() {
+    /** Whether the failure would stay private unless it is cleared, and its program is short enough to clear it. */
+    private boolean isWorthClearing() {
         return finding.failure().sensitive()
                 && known.resembles(finding)
-                && cut.program().calls().size() <= MAX_CLEARED_CALLS;
+                && trimmed.program().calls().size() <= MAX_CLEARED_CALLS;
     }
 
     /** Whether the sweeps so far leave no reason to keep the failure private. */
     private boolean isCleared() {
-        // A replay tries other timings, so even the file of a harmless failure would show that bug.
+        // A replay tries other timings. So even the counterexample of a harmless failure would show the base's bug.
         if (timingHarmsBase) {
             return false;
         }
-        if (!finding.failure().sensitive()) {
+        if (!finding.failure().sensitive() || !known.resembles(finding)) {
             return true;
         }
-        // Only the last program is retimed together with its nearby programs.
-        boolean timingSwept = !Timing.matters(cut)
-                || deservesClearing()
-                        && cut.earlier().isEmpty()
-                        && finished(Question.OTHER_TIMING)
-                        && finished(Question.NEARBY_TIMING);
-        return !known.resembles(finding) || timingSwept && finished(Question.NEARBY_PROGRAMS);
+        return (!Timing.matters(trimmed) || allTimingsWereSwept()) && sweepFinished(Question.NEARBY_PROGRAMS);
     }
 
-    private boolean finished(Question question) {
+    /** Whether the timing sweeps were complete. They vary only the last program, so there must be no earlier one. */
+    private boolean allTimingsWereSwept() {
+        return isWorthClearing()
+                && trimmed.earlier().isEmpty()
+                && sweepFinished(Question.OTHER_TIMING)
+                && sweepFinished(Question.NEARBY_TIMING);
+    }
+
+    /** Whether no sweep for a question was cut short. Also true if none has run. */
+    private boolean sweepFinished(Question question) {
         return attempts.stream()
                 .noneMatch(attempt -> attempt.question() == question && attempt.answer() == Answer.UNFINISHED);
     }
 
-    /** A nearby program that fails with the recorded timing has been judged already: it shows another bug. */
+    /**
+     * Whether the base has the bug in a nearby program with a slightly shifted timing. A program that fails there with
+     * the recorded timing does not count: the previous sweep has found that to be another bug.
+     */
     private boolean hasBugOfBaseRetimed(Finding nearby) {
         return Timing.nearest(base, nearby).stream().anyMatch(retimed -> hasBugOfBase(retimed.program()))
                 && !failsWith(base, nearby.program());
@@ -328,50 +369,53 @@ final class BaseInquiry {
     }
 
     /**
-     * The title of a wrong value depends on what the specification allowed before. After {@code MADV_FREE}, a lost tag
-     * reads as a discarded page, and the data that is still there as wrong. So any wrong value counts if the base needs
-     * no call but the program's own.
+     * Whether the base gets a wrong value of any kind in the same page, in a nearby program without an added call.
+     *
+     * <p>The titles need not match here, since the title of a wrong value depends on what the specification allowed.
+     * For example, after {@code MADV_FREE} a lost tag looks like a discarded page, and the data that is still there is
+     * then called wrong.
      */
     private boolean corruptsSamePageWithOwnCalls(Program nearby) {
         Violation.Mismatch withPatch = finding.failure().mismatch();
         if (withPatch == null
                 || !CORRUPTIONS.contains(finding.failure().kind())
-                || nearby.calls().size() > cut.program().calls().size()) {
+                || nearby.calls().size() > trimmed.program().calls().size()) {
             return false;
         }
-        Outcome outcome = cut.with(nearby).runOn(base, 0);
+        Outcome outcome = trimmed.with(nearby).runOn(base, 0);
         Failure onBase = outcome.failure();
         if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
             return false;
         }
         Violation.Mismatch withoutPatch = onBase.mismatch();
         return withoutPatch != null
-                && page(nearby, onBase, withoutPatch) == page(cut.program(), finding.failure(), withPatch);
+                && absolutePage(nearby, onBase, withoutPatch) == absolutePage(trimmed.program(), finding.failure(), withPatch);
     }
 
     /** The page of a wrong value, counted from the start of the address space. */
-    private static int page(Program program, Failure failure, Violation.Mismatch value) {
+    private static int absolutePage(Program program, Failure failure, Violation.Mismatch value) {
         Call read = program.calls().get(failure.call() - 1);
         return read.va() + read.get(Arg.OFF) + value.page();
     }
 
     /**
-     * The title alone would let any old bug excuse a new one: the added call may trigger the old bug by itself. So the
-     * base must need the calls that the patched kernel needs. The title of a crash says more, and most of the calls are
-     * enough.
+     * Whether the base's failure in a nearby program is the same bug as the patched kernel's.
+     *
+     * <p>The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
+     * one. So the base must also need each step that the patched kernel needs. The title of a crash names a function
+     * and says more, so there it is enough if the base needs most of those steps.
      */
     private boolean isSameBugOnBase(Program nearby) {
         if (!failsWith(base, nearby)
-                || !patchAddsNoLeak(cut.with(nearby))
-                || cut.with(nearby).repeatedOn(base) == null) {
+                || !patchAddsNoLeak(trimmed.with(nearby))
+                || trimmed.with(nearby).repeatedOn(base) == null) {
             return false;
         }
-        List<Step> steps = cut.program().steps();
+        List<Step> steps = trimmed.program().steps();
         int neededOnlyWithPatch = 0;
         for (Step step : steps) {
-            if (nearby.steps().contains(step)
-                    && failsWith(base, without(nearby, step))
-                    && !failsWith(tested, without(cut.program(), step))) {
+            boolean baseFailsWithoutIt = nearby.steps().contains(step) && failsWith(base, without(nearby, step));
+            if (baseFailsWithoutIt && !failsWith(tested, without(trimmed.program(), step))) {
                 neededOnlyWithPatch++;
             }
         }
@@ -388,25 +432,26 @@ final class BaseInquiry {
 
     /** Whether a kernel has a failure with this title, at any call of a program. */
     private boolean failsWith(Runner runner, Program program) {
-        Finding variant = cut.with(program);
+        Finding variant = trimmed.with(program);
         return variant.in(variant.runOn(runner, readings)) != null;
     }
 
-    /** Like {@link #sweep}, for variants that do not end by themselves when the budget is spent. */
-    private @Nullable Finding sweepWithin(
+    /** Runs a {@link #sweep}, and stops it when the budget is spent. */
+    private @Nullable Finding boundedSweep(
             Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
         long limit = base.cost() + budget;
         return sweep(question, budget, variants.takeWhile(variant -> base.cost() < limit), shows);
     }
 
     /**
-     * Returns the first variant in which the base shows the bug, or null. A sweep that spends its budget is logged as
-     * unfinished.
+     * Returns the first variant in which the base shows the bug, or null, and logs the attempt. The budget only decides
+     * whether the sweep is logged as unfinished: the stream of variants must end by itself.
      */
     private @Nullable Finding sweep(Question question, int budget, Stream<Finding> variants, Predicate<Finding> shows) {
         long limit = base.cost() + budget;
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
+        // The decision is "real" if no variant has shown the bug. A sweep that had no variants is not logged.
         if (decision.isReal() && base.cost() >= limit) {
             attempts.add(new Attempt.OnBase(question, decision.answered(), Answer.UNFINISHED));
         } else if (decision.answered() > 0 || !decision.isReal()) {
@@ -415,10 +460,11 @@ final class BaseInquiry {
         return decision.witness();
     }
 
-    private void log(Question question, Answer answer) {
+    private void logAttempt(Question question, Answer answer) {
         attempts.add(new Attempt.OnBase(question, 0, answer));
     }
 
+    /** Runs programs on the base, and returns their first failure unless that is a leak; else null. */
     private @Nullable Failure baseFailureExceptLeak(Finding programs) {
         Failure failure = programs.runOn(base, Runner.FEW_LEAK_READINGS).failure();
         return failure == null || failure.kind() == Failure.Kind.LEAK ? null : failure;
@@ -426,10 +472,14 @@ final class BaseInquiry {
 
     /** Whether a kernel has the failure in a variant. A leak of another size is another leak. */
     private boolean showsAgain(Runner runner, Finding variant) {
-        return includes(variant.runOn(runner, readings).allFailures(), variant.failure());
+        return containsFailure(variant.runOn(runner, readings).allFailures(), variant.failure());
     }
 
-    private boolean includes(List<Failure> failures, Failure expected) {
+    /**
+     * Whether the failures of a run include the expected leak with the same amount, or one that explains the expected
+     * failure.
+     */
+    private boolean containsFailure(List<Failure> failures, Failure expected) {
         if (isLeak()) {
             return failures.stream().anyMatch(found -> found.sameAs(expected) && found.amount() == expected.amount());
         }
@@ -437,7 +487,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the same oracle fails on the base, and no later. A wrong value does not explain a crash that follows it.
+     * Whether a failure of the base accounts for one of the patched kernel: the same oracle has found it, at the same
+     * call or earlier. A wrong value without a crash does not account for one with a crash.
      */
     private static boolean explains(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()
@@ -449,6 +500,7 @@ final class BaseInquiry {
         return finding.failure().kind() == Failure.Kind.LEAK;
     }
 
+    /** Records that the base has the bug, and returns the judgement that excuses the patch. */
     private Optional<Judgement> confirmedOnBase(Rule rule) {
         known.confirm(Signature.of(finding.failure()));
         return Optional.of(new Known(finding, rule));

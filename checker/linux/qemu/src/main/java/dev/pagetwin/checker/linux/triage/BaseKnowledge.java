@@ -15,7 +15,8 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What is known of the kernel without the patch: the bugs in the baseline, those that it has shown, and its features.
+ * What a {@link Judge} knows of the base, the kernel without the patch: its features, and its bugs. A bug is
+ * <i>listed</i> if the baseline file has it, and <i>confirmed</i> if the judge has seen it on the base.
  */
 final class BaseKnowledge {
     private final List<Signature> baseline;

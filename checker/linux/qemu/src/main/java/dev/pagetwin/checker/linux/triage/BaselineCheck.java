@@ -13,11 +13,15 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds misspelt prerequisites in a baseline. An entry with such a prerequisite would never cover a failure. */
+/**
+ * Checks the lines of a baseline, the file of known bugs, for misspelt prerequisites. A line such as
+ * {@code lost data with frok} would silently match no failure. See {@link Signature}.
+ */
 public final class BaselineCheck {
     /**
-     * A {@link Signature} with prerequisites: a wrong value, a leak, a death or an invariant. The title of a crash or
-     * of a user's test is free text, in which "with" means nothing.
+     * Matches the signatures that have prerequisites, which are group 1. The titles are those of a wrong value or leak,
+     * a dead process, a paging rule, and an invariant in CamelCase. The title of a crash or of a user's test is free
+     * text, in which "with" means nothing.
      */
     private static final Pattern WITH_PREREQUISITES = Pattern.compile(
             "(?:(?:lost|wrong|leaked) [^:]+?|process died|(?:\\w+ )?page not \\w+|(?:[A-Z][a-z0-9]+){2,}) with (.+)");

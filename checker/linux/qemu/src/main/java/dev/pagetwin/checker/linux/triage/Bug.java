@@ -5,7 +5,8 @@ import dev.pagetwin.checker.linux.oracle.finding.Signature;
 import java.util.List;
 
 /**
- * The failures that one signature covers.
+ * A group of failures that count as one bug, since one signature covers them. The <i>base</i> is the kernel without the
+ * patch.
  *
  * @param judgement the judgement of the first failure
  * @param count how many failures it covers
@@ -41,18 +42,22 @@ public record Bug(Signature signature, Judgement judgement, int count, boolean h
         return judgement instanceof Judgement.Known known && known.rule() == Judgement.Rule.BOUNDED_CACHE;
     }
 
-    /** Whether another bug needs no report beside this one. */
+    /** Whether another bug is a case of this one, and so needs no report of its own. */
     public boolean covers(Bug other) {
         return covers(other.signature, other.judgement);
     }
 
     boolean covers(Signature otherSignature, Judgement other) {
-        if (known() != other instanceof Judgement.Known || other instanceof Judgement.New && !isNew()) {
+        boolean agreeOnKnown = known() == (other instanceof Judgement.Known);
+        // An unconfirmed bug must not hide a new one.
+        boolean hidesNewBug = other instanceof Judgement.New && !isNew();
+        if (!agreeOnKnown || hidesNewBug) {
             return false;
         }
         return signature.covers(otherSignature);
     }
 
+    /** Returns this bug with further failures counted. */
     public Bug seenAgain(int times) {
         return new Bug(signature, judgement, count + times, harmsBase, attempts);
     }

@@ -11,17 +11,25 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Groups failures into bugs, and spares the {@link Judge} those that cannot change the verdict. Not thread-safe. */
+/**
+ * Collects the failures of a search, and groups them into {@link Bug}s. Not thread-safe.
+ *
+ * <p>A full triage by the {@link Judge} is slow, and a broken kernel fails many programs in the same way. So
+ * {@link #add(Finding)} takes the shortcuts first: it drops a cache that only filled, accepts a failure that is plainly
+ * known, and only counts one that looks like a new bug that it has already.
+ */
 public final class Bugs {
-    /** A kernel that fails most programs would otherwise be shrunk for ever. */
+    /**
+     * How many wrong values with one title are shrunk before further ones are only counted. Other failures get one try.
+     */
     private static final int SHRINKS_PER_NEW_FAILURE = 2;
 
     private final Judge judge;
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** The signatures of the failures that were judged although they look like an earlier bug. */
-    private final Set<Signature> doubted = new HashSet<>();
+    /** The signatures for which {@link #mayBeAnotherBug} has granted an extra triage. Each gets only one. */
+    private final Set<Signature> retriedSignatures = new HashSet<>();
 
     /** Follows the work on failures. */
     public interface Listener {
@@ -44,10 +52,11 @@ public final class Bugs {
     }
 
     /**
-     * Adds the failure of a program that ran after others. Of several leaks it takes the first that is not known, since
-     * one leak often raises several leak counters.
+     * Adds the failures of one run, up to the first that is not known. One leak often raises several counters, so the
+     * further ones would add nothing.
      *
-     * @return its bug, or null if the program has passed
+     * @param before the programs that ran before this one
+     * @return the bug of the last failure that was added, or null if there is none
      */
     public @Nullable Bug add(List<Program> before, Program program, List<Failure> failures) {
         Bug bug = null;
@@ -66,7 +75,9 @@ public final class Bugs {
         return bug;
     }
 
-    /** Adds a failure, and returns its bug. Null if it was only a cache that filled. */
+    /**
+     * Adds a failure as the search has found it, and returns its bug. Returns null if it was only a cache that filled.
+     */
     public @Nullable Bug add(Finding raw) {
         if (judge.isCache(raw)) {
             return null;
@@ -74,37 +85,39 @@ public final class Bugs {
         Judgement.Known known = judge.alreadyKnown(raw);
         if (known != null) {
             // The finding's program is not shrunk, so its prerequisites mean nothing.
-            return merged(Signature.of(raw.failure()), new TriageResult(known, List.of()));
+            return mergeOrAdd(Signature.of(raw.failure()), new TriageResult(known, List.of()));
         }
-        List<Bug> alike = bugs.stream()
+        List<Bug> sameTitle = bugs.stream()
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
                 .toList();
         int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
-        if (alike.stream().mapToInt(Bug::count).sum() >= shrinks && !mayBeAnother(raw, alike)) {
-            return seenAgain(alike.get(0));
+        if (sameTitle.stream().mapToInt(Bug::count).sum() >= shrinks && !mayBeAnotherBug(raw, sameTitle)) {
+            return seenAgain(sameTitle.get(0));
         }
-        Runnable discard = listener.save(raw);
+        Runnable discardSaved = listener.save(raw);
         TriageResult result = judge.triage(raw, /* shrink= */ true);
-        Bug bug = merged(result.judgement().finding().signature(), result);
+        Bug bug = mergeOrAdd(result.judgement().finding().signature(), result);
         if (bug.known() || bug.count() > 1) {
-            discard.run();
+            discardSaved.run();
         }
         return bug;
     }
 
     /**
-     * A bug that a baseline accepts, or is likely to, must not stand for a failure whose program lacks its
-     * prerequisites. Nor must any bug stand for such a failure in the test of a promise.
+     * Whether a failure deserves its own triage, although new bugs with its title exist. Its program must lack a
+     * prerequisite of each of them. Also, merging must risk hiding it: either a baseline accepts all those bugs or is
+     * likely to, or the program tests a {@link Promise}, each of whose cases can be a separate bug.
      */
-    private boolean mayBeAnother(Finding raw, List<Bug> alike) {
-        boolean mayBeAccepted = alike.stream()
+    private boolean mayBeAnotherBug(Finding raw, List<Bug> sameTitle) {
+        boolean mayBeAccepted = sameTitle.stream()
                 .allMatch(bug -> raw.failure().source() == Failure.Source.BASE || judge.listed(bug.finding()));
         return (mayBeAccepted || Promise.isTest(raw.program()))
-                && alike.stream().noneMatch(bug -> bug.signature().covers(raw.signature()))
-                && doubted.add(raw.signature());
+                && sameTitle.stream().noneMatch(bug -> bug.signature().covers(raw.signature()))
+                && retriedSignatures.add(raw.signature());
     }
 
-    private Bug merged(Signature signature, TriageResult result) {
+    /** Counts a judged failure with the first bug that covers it, or adds a bug for it. */
+    private Bug mergeOrAdd(Signature signature, TriageResult result) {
         Judgement judgement = result.judgement();
         for (Bug old : bugs) {
             if (old.covers(signature, judgement)) {

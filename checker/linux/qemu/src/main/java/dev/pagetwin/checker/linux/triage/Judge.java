@@ -29,13 +29,31 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a kernel is to blame for a failure: it repeats the failure, shrinks it, and asks the base. Every run
- * starts from the initial state. Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
+ * Decides whether a patch is to blame for a failure. The <i>base</i> is the kernel without the patch, and the
+ * <i>baseline</i> is a file that lists known bugs. A <i>raw</i> finding is one as the search has found it. The steps
+ * are:
+ *
+ * <ol>
+ *   <li>Repeat the failure from the initial state. If it does not repeat, it is unconfirmed, unless it is a known bug.
+ *   <li>Run the same programs on the base. If that fails alike, the failure is known.
+ *   <li>Shrink the programs with the {@link Shrinker}, and try the base again.
+ *   <li>Try variants of the programs on the base, in a {@link BaseInquiry}. If none shows the bug, it is new.
+ *   <li>For a leak, check that it is not just a slab cache that takes long to fill.
+ * </ol>
+ *
+ * <p>Without a base, the shrunk failure is only looked up in the baseline. A failure that is defined by a comparison
+ * with the base goes to {@link Regressions} instead.
+ *
+ * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
 public final class Judge {
     /** A slab cache that still grows after this many runs of a program has a leak. */
     private static final int CACHE_FILLING_RUNS = 300;
 
+    private static final Predicate<Finding> ANY_PROGRAM = finding -> true;
+    private static final Predicate<Finding> NO_PROGRAM = finding -> false;
+
+    /** The patched kernel. */
     private final Runner tested;
     private final Capabilities kernel;
     private final @Nullable Runner base;
@@ -47,21 +65,27 @@ public final class Judge {
     private final Map<Finding, TriageResult> inquiries = new HashMap<>();
 
     /**
-     * The findings whose programs, with another timing, have shown a possible security bug of the base. A replay tries
-     * those.
+     * The findings whose programs show a possible security bug of the base with another timing. A replay tries other
+     * timings, so their counterexamples must stay private.
      */
     private final Set<Finding> harmfulWhenRetimed = new HashSet<>();
 
-    /** The leaks of the slab caches that hold a bounded pool. Another program can still leak from them. */
+    /**
+     * The leaks that have turned out to be a slab cache with a bounded pool. Another program can still really leak from
+     * such a cache, so each later failure is checked again.
+     */
     private final Set<Failure.Identity> boundedCaches = new HashSet<>();
 
     private Consumer<String> watcher = activity -> {};
 
     /**
+     * Creates a judge.
+     *
      * @param kernel the features of the kernel under test
      * @param base the kernel without the patch, or null
      * @param changedCode the instructions of the patch; empty if they are not known
-     * @param baseline known bugs. With a base they excuse no failure that repeats, and only tell when to ask it harder.
+     * @param baseline the known bugs. With a base, they excuse no failure that repeats: they only make the judge try
+     *     more variants on the base.
      */
     public Judge(
             Runner tested,
@@ -83,7 +107,9 @@ public final class Judge {
         this.watcher = watcher;
     }
 
-    /** Notes a failure that a search has seen on the base. The base is asked harder about failures with its title. */
+    /**
+     * Notes a failure that a search has seen on the base. Failures with its title then get more variants tried there.
+     */
     public void failsOnBase(Finding finding) {
         known.addExample(finding);
     }
@@ -105,10 +131,11 @@ public final class Judge {
      */
     public boolean harmsBase(Finding finding) {
         Runner unpatched = base;
-        return unpatched != null && (harmfulWhenRetimed.contains(finding) || harms(unpatched, finding));
+        return unpatched != null && (harmfulWhenRetimed.contains(finding) || showsSecurityBug(unpatched, finding));
     }
 
-    private boolean harms(Runner unpatched, Finding finding) {
+    /** Whether the programs of a finding crash the base, or give it a failure that could be a security bug. */
+    private boolean showsSecurityBug(Runner unpatched, Finding finding) {
         Failure onBase = finding.runOn(unpatched, Runner.FEW_LEAK_READINGS).failure();
         if (onBase == null || onBase.kind() == Failure.Kind.LEAK) {
             return false;
@@ -117,9 +144,12 @@ public final class Judge {
         return onBase.crashed() || onBase.sensitive() && !known.lacksACall(unpatched, finding);
     }
 
-    /** A first look, which does not shrink. Null if {@link #judge} has to decide. */
+    /**
+     * A cheap first check, without shrinking. Returns the judgement if the failure is plainly known, or null if it
+     * needs {@link #judge}.
+     */
     public @Nullable Known alreadyKnown(Finding raw) {
-        if (boundedCaches.contains(raw.failure().identity()) && growth(raw) != CacheGrowth.CONTINUES) {
+        if (boundedCaches.contains(raw.failure().identity()) && slabCacheGrowth(raw) != CacheGrowth.CONTINUES) {
             return new Known(raw, Rule.BOUNDED_CACHE);
         }
         Runner unpatched = base;
@@ -141,36 +171,38 @@ public final class Judge {
         return triage(raw, shrink).judgement();
     }
 
-    /** Like {@link #judge}, with what was tried. */
+    /** Like {@link #judge}, but also returns the log of what was tried. */
     TriageResult triage(Finding raw, boolean shrink) {
         List<Attempt> log = new ArrayList<>();
         Judgement judgement = decide(raw, shrink, log);
-        boolean retimed = log.stream()
+        boolean sweptTimings = log.stream()
                 .anyMatch(attempt -> attempt instanceof Attempt.OnBase asked
                         && asked.question() == Question.OTHER_TIMING
                         && asked.answer() != Answer.FAILS);
-        if ((!retimed || stop.requested()) && !(judgement instanceof Known)) {
-            retime(judgement.finding());
+        // Unless the inquiry has swept all timings, it is still open whether one of them harms the base.
+        if ((!sweptTimings || stop.requested()) && !(judgement instanceof Known)) {
+            checkOtherTimingsForHarm(judgement.finding());
         }
         return new TriageResult(judgement, log);
     }
 
     /**
-     * Tries the timings that a replay would, for a judgement that did not need them all. After an interrupt any may be
-     * harmful.
+     * Runs the timings that a replay would try on the base, and notes if one shows a possible security bug. After an
+     * interrupt, assumes that one does.
      */
-    private void retime(Finding finding) {
+    private void checkOtherTimingsForHarm(Finding finding) {
         Runner unpatched = base;
         if (unpatched == null || !Timing.matters(finding)) {
             return;
         }
         if (stop.requested()
                 || Timing.variants(unpatched, finding, Timing.BUDGET)
-                        .anyMatch(variant -> stop.requested() || harms(unpatched, variant))) {
+                        .anyMatch(variant -> stop.requested() || showsSecurityBug(unpatched, variant))) {
             harmfulWhenRetimed.add(finding);
         }
     }
 
+    /** Carries out the steps in the class comment, and appends each attempt to {@code log}. */
     private Judgement decide(Finding raw, boolean shrink, List<Attempt> log) {
         Runner unpatched = base;
         if (raw.failure().isRelativeToBase() && unpatched != null) {
@@ -183,16 +215,17 @@ public final class Judge {
                     ? new Known(raw, unpatched == null ? Rule.BASELINE : Rule.KNOWN_AND_UNREPEATABLE)
                     : new Unconfirmed(raw, Reason.DOES_NOT_REPEAT);
         }
-        Judgement judgement = blame(found, shrink, log);
-        // A leak in a race or on an error path stops too, once the repetitions miss it. A cache must fill without them.
+        Judgement judgement = compareWithKnownBugs(found, shrink, log);
+        // A real leak in a race or on an error path also stops growing, once the repetitions miss its window. So a
+        // counter is taken for a cache only if it fills without races and injected failures.
         Finding untimed = Timing.removed(judgement.finding());
         if (judgement instanceof New && fillsBoundedCache(untimed)) {
             boundedCaches.add(found.failure().identity());
-            if (found.equals(untimed) || growth(found) != CacheGrowth.CONTINUES) {
+            if (found.equals(untimed) || slabCacheGrowth(found) != CacheGrowth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
-            // The smaller program only fills the cache, from which the whole one leaks.
-            judgement = blame(found, /* shrink= */ false, log);
+            // The shrunk program only fills the cache, but the original one really leaks from it. Judge that one.
+            judgement = compareWithKnownBugs(found, /* shrink= */ false, log);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
         return judgement instanceof New && stop.requested()
@@ -206,20 +239,22 @@ public final class Judge {
         return alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
     }
 
-    private Judgement blame(Finding found, boolean shrink, List<Attempt> log) {
+    /** Judges a failure that repeats: against the base if there is one, and else against the baseline. */
+    private Judgement compareWithKnownBugs(Finding found, boolean shrink, List<Attempt> log) {
         Runner unpatched = base;
         return unpatched == null ? againstBaseline(found, shrink, log) : againstBase(unpatched, found, shrink, log);
     }
 
+    /** Whether the programs raise a slab counter at first, and no longer after many runs. */
     private boolean fillsBoundedCache(Finding finding) {
-        return growth(finding) == CacheGrowth.STOPS && finding.repeatedOn(tested) != null;
+        return slabCacheGrowth(finding) == CacheGrowth.STOPS && finding.repeatedOn(tested) != null;
     }
 
     /**
-     * Whether the slab cache of a leak stops growing. The caches of mm's own objects are not asked: leaked tags stop
-     * growing too, when the swap slots are used again.
+     * Whether the slab cache of a leak stops growing after many runs; UNKNOWN for any other failure. The caches of mm's
+     * own objects are never excused in this way, since leaked tags also stop growing once swap slots are reused.
      */
-    private CacheGrowth growth(Finding finding) {
+    private CacheGrowth slabCacheGrowth(Finding finding) {
         Failure failure = finding.failure();
         if (failure.kind() != Failure.Kind.LEAK) {
             return CacheGrowth.UNKNOWN;
@@ -231,12 +266,12 @@ public final class Judge {
     }
 
     private Judgement againstBaseline(Finding found, boolean shrink, List<Attempt> log) {
-        Finding shrunk = shrink ? shrink(found, unused -> true, known::isListed, log) : found;
+        Finding shrunk = shrink ? shrink(found, ANY_PROGRAM, known::isListed, log) : found;
         return known.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
     private Judgement againstBase(Runner unpatched, Finding found, boolean shrink, List<Attempt> log) {
-        if (failsAlike(unpatched, found, Question.SAME_PROGRAM, log)) {
+        if (failsAlikeAndLog(unpatched, found, Question.SAME_PROGRAM, log)) {
             return sameOnBase(found);
         }
         Finding crash = found.crashOnlyOn(tested, unpatched);
@@ -246,36 +281,38 @@ public final class Judge {
         if (!shrink) {
             return inquire(unpatched, found, log);
         }
-        Finding shrunk = shrink(found, unused -> true, unused -> false, log);
-        if (failsAlike(unpatched, shrunk, Question.SHRUNK_PROGRAM, log)) {
+        Finding shrunk = shrink(found, ANY_PROGRAM, NO_PROGRAM, log);
+        if (failsAlikeAndLog(unpatched, shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
-                // The crash needs none of the calls that run the patch. On the base, these only hide it.
+                // The crash needs none of the calls that run the patch. On the base, those calls merely hid it.
                 return sameOnBase(shrunk);
             }
-            // Shrinking has slipped into a bug of the base. Asking the base at each step is slower, but cannot.
+            // Shrinking has turned the failure into a bug that the base has too. Shrink again, and this time reject
+            // each candidate that fails on the base. That is slower.
             known.confirm(shrunk.signature());
             known.addExample(shrunk);
-            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), unused -> false, log);
+            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), NO_PROGRAM, log);
         }
         return inquire(unpatched, shrunk, log);
     }
 
-    private static boolean failsAlike(Runner unpatched, Finding finding, Question question, List<Attempt> log) {
+    private static boolean failsAlikeAndLog(Runner unpatched, Finding finding, Question question, List<Attempt> log) {
         boolean fails = finding.failsAlikeOn(unpatched);
         log.add(new Attempt.OnBase(question, 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
         return fails;
     }
 
+    /** Shrinks a finding, and reports the progress. See {@link Shrinker#shrink} for the two predicates. */
     private Finding shrink(Finding start, Predicate<Finding> wanted, Predicate<Finding> looksKnown, List<Attempt> log) {
         showShrinking(start);
-        Predicate<Finding> watched = smaller -> {
+        Predicate<Finding> acceptAndReport = smaller -> {
             boolean accepted = wanted.test(smaller);
             if (accepted) {
                 showShrinking(smaller);
             }
             return accepted;
         };
-        Finding shrunk = Shrinker.shrink(tested, kernel, stop, start, watched, looksKnown);
+        Finding shrunk = Shrinker.shrink(tested, kernel, stop, start, acceptAndReport, looksKnown);
         log.add(Attempt.Shrink.of(start, shrunk));
         return shrunk;
     }
@@ -284,6 +321,7 @@ public final class Judge {
         watcher.accept("shrinking, " + Phrases.count(smallest.program().calls().size(), "call") + " left");
     }
 
+    /** Tries variants on the base, unless the failure is a known bug and its programs never run the patch. */
     private Judgement inquire(Runner unpatched, Finding finding, List<Attempt> log) {
         watcher.accept("trying it on the base");
         if (stop.requested()) {
@@ -307,16 +345,19 @@ public final class Judge {
         return result;
     }
 
-    /** Whether the programs run an added line, or on the base a deleted one. */
+    /**
+     * Whether the programs run an added line, or on the base a deleted one. True if the changed lines are not known.
+     */
     private boolean runsPatch(Runner unpatched, Finding finding) {
-        if (changedCode.isEmpty() || runs(tested, finding, changedCode)) {
+        if (changedCode.isEmpty() || executes(tested, finding, changedCode)) {
             return true;
         }
         BitSet deletedCode = unpatched.image().changedCode();
-        return !deletedCode.isEmpty() && runs(unpatched, finding, deletedCode);
+        return !deletedCode.isEmpty() && executes(unpatched, finding, deletedCode);
     }
 
-    private static boolean runs(Runner runner, Finding finding, BitSet code) {
+    /** Whether the programs, or the read of a leak counter that crashes after them, execute any of this code. */
+    private static boolean executes(Runner runner, Finding finding, BitSet code) {
         return runner.coverageOf(finding.programs()).intersects(code)
                 || finding.failure().counterFile() != null
                         && finding.coverageOn(runner).intersects(code);

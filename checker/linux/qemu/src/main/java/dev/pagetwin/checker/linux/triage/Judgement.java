@@ -3,17 +3,20 @@ package dev.pagetwin.checker.linux.triage;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 
-/** Whether the kernel under test is to blame for a failure. */
+/**
+ * The result of triage: whether the patch is to blame for a failure. The <i>base</i> is the kernel without the patch,
+ * and the <i>baseline</i> is a file that lists known bugs.
+ */
 public sealed interface Judgement {
     /** The failure, confirmed and shrunk as far as the judgement needed that. */
     Finding finding();
 
     /**
-     * The failure repeats from the initial state, and no rule makes it known.
+     * The patch is to blame: the failure repeats from the initial state, and no {@link Rule} excuses it.
      *
-     * @param baseCleared false for a possible security bug that resembles one of the base, if a sweep of its timings or
-     *     nearby programs has not finished there. Also false if another timing shows such a bug of the base. It then
-     *     stays private.
+     * @param baseCleared false if the failure must stay private, since its program might show a security bug of the
+     *     base. Either it resembles such a bug and {@link BaseInquiry} could not rule that out, or another timing has
+     *     shown one.
      */
     record New(Finding finding, boolean baseCleared) implements Judgement {
         public New(Finding finding) {
@@ -27,7 +30,10 @@ public sealed interface Judgement {
     /** The failure can be neither blamed nor excused. */
     record Unconfirmed(Finding finding, Reason why) implements Judgement {}
 
-    /** Every excuse that there is. A report names the rule for each known failure. */
+    /**
+     * The rules by which a failure is known, and so not blamed on the patch. A report names the rule that applied. The
+     * comment on a rule says why it is needed.
+     */
     enum Rule {
         /** The baseline lists the failure. This applies only without a base. */
         BASELINE("the baseline lists it"),

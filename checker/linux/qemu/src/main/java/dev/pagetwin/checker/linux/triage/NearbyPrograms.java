@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The programs that differ from one program by a call that is dropped, narrowed, moved or added. A race counts as one
- * call.
+ * Lists the programs that differ from a given one by one edit: a call is dropped, narrowed to half of its range, moved
+ * or added. {@link BaseInquiry} runs them on the kernel without the patch, to see whether that has the same bug close
+ * by. Calls that race form one step, and are dropped or moved together.
  */
 final class NearbyPrograms {
     /** The value that an added call stores. Shrunk programs store 1. */
@@ -63,7 +64,10 @@ final class NearbyPrograms {
         return programs;
     }
 
-    /** A patch can make a call treat its range in parts, as the base does only when it is given one of them. */
+    /**
+     * The programs in which one call gets only the first or the second half of its range. A patch can make a call work
+     * on its range in parts, which the base does only when it is given one part.
+     */
     private List<Program> narrowed() {
         List<Program> programs = new ArrayList<>();
         for (int index = 0; index < program.calls().size(); index++) {
@@ -100,6 +104,7 @@ final class NearbyPrograms {
         return calls;
     }
 
+    /** The programs with this call inserted at each position, from the end backwards, on each likely range of pages. */
     private List<Program> added(Call call) {
         List<Program> programs = new ArrayList<>();
         for (int position = steps.size(); position >= 0; position--) {
@@ -128,7 +133,10 @@ final class NearbyPrograms {
         return ranges;
     }
 
-    /** Fits a call into this program. It forks to an unused process, and moves pages behind all others. */
+    /**
+     * Adapts a call to this program and to some pages. It does not race, a fork creates an unused process, and a move
+     * goes beyond all other pages. Arguments that the call does not take are ignored.
+     */
     private Call place(Call call, Range pages) {
         boolean forks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);
         boolean migrates = program.uses(Arg.NODE);

@@ -14,17 +14,26 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides which failures of a user's program are the patch's. A program's results can depend on timing, which any patch
- * changes, so a failure is tried at several start times on both kernels.
+ * Decides which problems of a user's own test program a patch is to blame for. The record is the result, and
+ * {@link #of} does the work. The <i>base</i> is the kernel without the patch.
+ *
+ * <p>A problem is either a failure of the kernel that {@link ProgramMonitor} has found, or a <i>complaint</i> of the
+ * program itself, such as a failed KTAP case. Both can depend on timing, which any patch changes. So the program is
+ * started at several times after the boot, and a problem is new only if it repeats with the patch and never shows on
+ * the base.
  *
  * @param run the first run on the tested kernel
  * @param onBase the first run on the base, or null without one
+ * @param problems what has gone wrong in the first run on the tested kernel
  */
 public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Problem> problems) {
-    /** The number of start times. */
+    /** How many different start times are tried. A complaint of the program must show at all of them. */
     public static final int STARTS = 5;
 
-    /** A correct kernel has no crash, breach or leak at any time, so it need only repeat. */
+    /**
+     * At how many start times a failure of the kernel must show. A correct kernel never has one, so it only needs to
+     * repeat.
+     */
     private static final int STARTS_OF_KERNEL_FAILURE = 2;
 
     /** Runs the program. See {@link ProgramMonitor#run}. */
@@ -35,28 +44,30 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
 
     /** Whose failure it is. */
     public enum Blame {
+        /** The patch is to blame. */
         NEW,
         /** The base has it too, at some start time. */
         KNOWN,
         /** The failure depends on the start time. */
         UNSTEADY,
-        /** The program does not get to its end on the base. */
+        /** The program does not finish on the base, so the kernels cannot be compared. */
         UNCOMPARED
     }
 
     /**
      * One thing that has gone wrong in the first run.
      *
-     * @param name the same in each run
+     * @param name identifies the problem, and is the same in each run
      * @param failure the kernel's, or null if it is the program that complains
+     * @param text the full description
      */
     public record Problem(
             String name, String text, @Nullable Failure failure, Blame blame) {}
 
-    /** Runs the program, and finds whose fault each of its problems is. {@code base} is null without a patch. */
+    /** Runs the program, and decides who is to blame for each of its problems. {@code base} is null without a patch. */
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
         Execution run = tested.run(0, /* leaks= */ true);
-        // A failure of a program that ran to its end may have needed the repetitions of the leak check.
+        // If the program ended and the kernel failed, the failure may have needed the repetitions of the leak check.
         boolean leaks = run.hasEnded() && !run.failures().isEmpty();
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
@@ -68,17 +79,21 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
             Blame blame = blame(patched, unpatched, shows, base == null ? 1 : STARTS_OF_KERNEL_FAILURE);
             problems.add(new Problem(failure.title(), failure.text(), failure, blame));
         }
+        // The run that tells which cases should pass: the base's, if that has finished.
         TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
-        Map<Execution, Map<String, String>> parsed = new IdentityHashMap<>();
+        Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
-            Predicate<Execution> shows = other -> parsed.computeIfAbsent(other, key -> complaints(other, reference))
+            Predicate<Execution> shows = other -> complaintsByRun.computeIfAbsent(other, key -> complaints(other, reference))
                     .containsKey(name);
             problems.add(new Problem(name, text, null, blame(patched, unpatched, shows, STARTS)));
         });
         return new ProgramJudge(run, onBase, problems);
     }
 
-    /** Every failure that the monitors find may be a security bug, unless the series causes it. */
+    /**
+     * Whether a report must hide the details of a problem. A failure of the kernel may be a security bug of a released
+     * kernel, unless the patch is known to cause it.
+     */
     public boolean withholds(Problem problem) {
         return problem.failure() != null && (onBase == null || problem.blame() != Blame.NEW);
     }
@@ -88,6 +103,12 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         return withholds(problem) ? problem.name() : problem.text();
     }
 
+    /**
+     * Decides whose a problem is.
+     *
+     * @param shows whether a run has the problem
+     * @param repeats at how many start times the patched kernel must have it
+     */
     private static Blame blame(Runs patched, @Nullable Runs base, Predicate<Execution> shows, int repeats) {
         Noise.Decision<Integer> decision = Noise.decide(
                 IntStream.range(0, STARTS).boxed(),
@@ -115,7 +136,9 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         return execution.hasEnded() ? TestOutput.of(execution).problems(reference) : Map.of();
     }
 
-    /** Each start time is run once, when it is first needed. */
+    /**
+     * The runs of one kernel, by start time. Each is made when it is first needed, and they must be asked for in order.
+     */
     private record Runs(Kernel kernel, boolean leaks, List<Execution> done) {
         Execution at(int start) {
             if (start == done.size()) {

@@ -17,9 +17,13 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds, confirms and shrinks a {@link Regression}. Unlike other failures, each run of it needs both kernels. */
+/**
+ * Finds, confirms and shrinks a {@link Regression}. A regression is a difference from the base, the kernel without the
+ * patch, so each test of it runs both kernels. It is confirmed by disturbing the program's timing and page frames: the
+ * base must never show it, and the patched kernel must show it often.
+ */
 public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop stop) {
-    /** Chance hardly ever gives a value so often to one kernel, and never to the other. */
+    /** In how many disturbed runs the patched kernel must show the regression. That hardly ever happens by chance. */
     private static final int REPEATS = Disturbance.SWEEP.size() / 4;
 
     /** The first regression in a program, or null. */
@@ -27,23 +31,30 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
         return Finding.regression(tested, base, earlier, program);
     }
 
+    /**
+     * Confirms a regression as the search has found it, and shrinks it if asked to. Appends each attempt to
+     * {@code log}.
+     */
     Judgement judge(Finding raw, boolean shrink, List<Attempt> log) {
         Judgement judgement = confirm(raw, log);
         if (!shrink || !(judgement instanceof Judgement.New)) {
             return judgement;
         }
-        // Shrinking may slip into a difference that timing explains.
+        // Shrinking may end in a difference that timing explains. So the result is confirmed again, and dropped if it
+        // fails.
         Finding smallest = Shrinker.shrink(tested, kernel, stop, judgement.finding(), this::reproduce);
         log.add(Attempt.Shrink.of(judgement.finding(), smallest));
         Judgement shrunk = confirm(smallest, log);
         return shrunk instanceof Judgement.New ? shrunk : judgement;
     }
 
+    /** Runs a finding's programs on both kernels. Returns their regression if it is the expected one, or else null. */
     private @Nullable Finding reproduce(Finding finding) {
         Finding found = in(finding.earlier(), finding.program());
         return found != null && found.failure().sameAs(finding.failure()) ? found : null;
     }
 
+    /** Runs the disturbed variants of a finding on both kernels, and judges it by the results. */
     private Judgement confirm(Finding finding, List<Attempt> log) {
         List<Finding> repeats = new ArrayList<>();
         Predicate<Finding> repeatsWithPatch = variant -> {
@@ -60,6 +71,7 @@ public record Regressions(Runner tested, Runner base, Capabilities kernel, Stop 
             log.add(new Attempt.Repeat(decision.isReal()));
         }
         return switch (decision.cause()) {
+            // Prefer the undisturbed programs, if they show the regression.
             case PATCH -> new Judgement.New(Objects.requireNonNullElse(reproduce(finding), repeats.get(0)));
             case BASE -> new Judgement.Known(finding, Judgement.Rule.OTHER_FRAMES);
             case CHANCE -> new Judgement.Unconfirmed(finding, Judgement.Reason.DEPENDS_ON_TIMING);

@@ -30,38 +30,55 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Shrinks a failing program by delta debugging, keeping its failure the same. */
+/**
+ * Shrinks a failing program by delta debugging: it tries an edit, runs the result, and keeps the edit if the kernel
+ * still has the same failure. {@link #smallest} lists the edits in their order. Coarse ones come first, such as
+ * dropping all calls on other pages. Then it drops steps and simplifies arguments for as long as the program gets
+ * smaller.
+ *
+ * <p>A failure may need <i>earlier</i> programs, which run before the failing one in the same boot. Those are shrunk
+ * too. A <i>step</i> is one call, or calls that race. Budgets are in the unit of {@link Runner#cost()}.
+ */
 public final class Shrinker {
-    /** The work on one failure, in calls: see {@link Runner#cost()}. */
+    /** The budget for one failure. */
     private static final long BUDGET = 50_000;
 
+    /** The budget for a failure that looks like a known bug. */
     private static final long BUDGET_IF_KNOWN = 2500;
 
-    /** A kernel that spins is slow to emulate, and does so until the watchdog ends it. This allows two such runs. */
+    /**
+     * The budget for a stall. A spinning kernel is slow to emulate until the watchdog ends it, and this allows two such
+     * runs.
+     */
     private static final long BUDGET_IF_STALL = 12_000;
 
-    /** In a program with fewer calls, an edit that loses a race is tried with {@link #RACE_SHIFTS}. */
+    /** If an edit makes a race miss, a program with fewer calls than this is tried again with {@link #RACE_SHIFTS}. */
     private static final int MAX_RETIMED_CALLS = 40;
 
     /** How far an edit tends to move the window of a race, in instructions. */
     private static final List<Integer> RACE_SHIFTS = List.of(-250, 250, -700, 700, 1800);
 
-    /** A program with more steps first loses whole types of calls. */
+    /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
     private static final int MANY_STEPS = 24;
 
     private final Runner runner;
     private final Capabilities kernel;
     private final Stop stop;
     /** Runs a candidate, and returns its failure or null. */
-    private final Function<Finding, @Nullable Finding> test;
+    private final Function<Finding, @Nullable Finding> runCandidate;
 
-    private final Predicate<Finding> known;
+    /** Whether a finding looks like a known bug. */
+    private final Predicate<Finding> looksKnown;
     private final long costAtStart;
+
+    /** The candidates that have run, each as its list of programs, so that none runs twice. */
     private final Set<List<Program>> tried = new HashSet<>();
 
     /** The candidates that have failed, the smallest first. */
-    private final Deque<Finding> failing = new ArrayDeque<>();
+    private final Deque<Finding> failingCandidates = new ArrayDeque<>();
 
+
+    // The smallest failing case so far.
     private List<Program> earlier;
     private Program program;
     private Failure failure;
@@ -71,13 +88,13 @@ public final class Shrinker {
             Capabilities kernel,
             Stop stop,
             Finding start,
-            Function<Finding, @Nullable Finding> test,
-            Predicate<Finding> known) {
+            Function<Finding, @Nullable Finding> runCandidate,
+            Predicate<Finding> looksKnown) {
         this.runner = runner;
         this.kernel = kernel;
         this.stop = stop;
-        this.test = test;
-        this.known = known;
+        this.runCandidate = runCandidate;
+        this.looksKnown = looksKnown;
         this.costAtStart = runner.cost();
         this.earlier = start.earlier();
         this.program = start.program();
@@ -85,12 +102,11 @@ public final class Shrinker {
     }
 
     /**
-     * The smallest finding that was reached within a fixed amount of work, or until {@code stop}. The result
-     * reproduces.
+     * Returns the smallest finding that is reached within the budget, or until {@code stop}. The result reproduces.
      *
      * @param start a finding that repeats
      * @param wanted a further condition on each smaller finding
-     * @param known whether a finding looks like a known bug, which deserves much less work
+     * @param looksKnown whether a finding looks like a known bug, which deserves much less work
      */
     public static Finding shrink(
             Runner runner,
@@ -98,44 +114,46 @@ public final class Shrinker {
             Stop stop,
             Finding start,
             Predicate<Finding> wanted,
-            Predicate<Finding> known) {
+            Predicate<Finding> looksKnown) {
         int readings = start.readingsOn(runner);
-        Function<Finding, @Nullable Finding> test = candidate -> {
+        Function<Finding, @Nullable Finding> runCandidate = candidate -> {
             Finding found = candidate.in(candidate.runOn(runner, readings));
             return found != null && wanted.test(found) ? found : null;
         };
-        return new Shrinker(runner, kernel, stop, start, test, known).smallest(start);
+        return new Shrinker(runner, kernel, stop, start, runCandidate, looksKnown).smallest(start);
     }
 
-    /** Shrinks with a test of the caller's, which gives the failure as a candidate has it, or null. */
+    /** Shrinks with the caller's own test. That runs a candidate, and returns the failure that it shows, or null. */
     static Finding shrink(
-            Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> test) {
-        return new Shrinker(runner, kernel, stop, start, test, unused -> false).smallest(start);
+            Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> runCandidate) {
+        return new Shrinker(runner, kernel, stop, start, runCandidate, unused -> false).smallest(start);
     }
 
     private Finding smallest(Finding start) {
         cutAfterFailure();
-        dropEarlier();
-        dropSlow();
-        // Before any call is dropped, which could leave only a bug on an error path of the base.
-        attempt(mapped(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH)));
+        dropEarlierPrograms();
+        dropSlowCalls();
+        // Do this before any call is dropped. With fewer calls, an injected failure could hit a bug of the base
+        // instead.
+        attempt(mapSetupAndCalls(Shrinker::withoutRaceAndInjection));
         dropOtherPages();
         cutAfterCause();
         dropRacesAndInjections(0, program.calls().size());
-        dropTypes();
-        int before;
+        dropWholeCallTypes();
+        int sizeBefore;
         do {
-            before = size();
+            sizeBefore = size();
             dropSteps(() -> program, this::attempt);
             simplify();
             dropMovesAndForks();
-            dropEarlier();
-            shrinkEarlier();
-        } while (size() < before);
+            dropEarlierPrograms();
+            shrinkEarlierPrograms();
+        } while (size() < sizeBefore);
         resetSettings();
-        // A cache that is still filling passes for a leak in a few runs.
-        for (Finding candidate : failing) {
-            Finding confirmed = stalls() ? candidate : candidate.repeatedOn(runner);
+        // The candidates had only a short leak check, in which a cache that still fills looks like a leak. Return the
+        // smallest one that also fails the full check.
+        for (Finding candidate : failingCandidates) {
+            Finding confirmed = isStall() ? candidate : candidate.repeatedOn(runner);
             if (confirmed != null) {
                 return confirmed;
             }
@@ -143,10 +161,14 @@ public final class Shrinker {
         return start;
     }
 
-    private boolean stalls() {
+    private boolean isStall() {
         return failure.kind() == Failure.Kind.STALL;
     }
 
+    /**
+     * The number of calls in all programs. An earlier program counts one more, so that dropping an empty one is
+     * progress.
+     */
     private int size() {
         return earlier.stream().mapToInt(before -> 1 + before.calls().size()).sum()
                 + program.calls().size();
@@ -158,27 +180,29 @@ public final class Shrinker {
 
     /** Runs a candidate, and adopts it if it still fails. Returns whether it was adopted. */
     private boolean attempt(List<Program> before, Program edited) {
-        return !isOutOfBudget() && attemptAtAnyCost(before, edited);
+        return !isOutOfBudget() && attemptIgnoringBudget(before, edited);
     }
 
-    private boolean attemptAtAnyCost(List<Program> before, Program edited) {
+    private boolean attemptIgnoringBudget(List<Program> before, Program edited) {
         Finding candidate = new Finding(before, edited.defined(), failure);
         boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
         if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) {
             return false;
         }
-        return fails(candidate) || failsWithShiftedRace(candidate);
+        return adoptIfFailing(candidate) || adoptWithShiftedRace(candidate);
     }
 
     private boolean isOutOfBudget() {
-        return isAbandoned() || runner.cost() - costAtStart > (stalls() ? BUDGET_IF_STALL : BUDGET);
+        return shouldGiveUp() || runner.cost() - costAtStart > (isStall() ? BUDGET_IF_STALL : BUDGET);
     }
 
-    private boolean isAbandoned() {
+    /** Whether shrinking is interrupted, or has used up the small budget for what looks like a known bug. */
+    private boolean shouldGiveUp() {
         return stop.requested()
-                || runner.cost() - costAtStart > BUDGET_IF_KNOWN && known.test(new Finding(earlier, program, failure));
+                || runner.cost() - costAtStart > BUDGET_IF_KNOWN && looksKnown.test(new Finding(earlier, program, failure));
     }
 
+    /** Whether a candidate has calls, the kernel supports them, and all its programs can run in one boot. */
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
         Call boot = Runner.bootSettings(last.setup());
@@ -189,10 +213,10 @@ public final class Shrinker {
     }
 
     /**
-     * An edit moves the window of a race a little. That is worth following if it shortens a program that is short
-     * already.
+     * Tries a candidate that has passed again, with other delays in its last race, since an edit shifts the race's
+     * window a little. This is only worth it if the edit shortens a program that is short already.
      */
-    private boolean failsWithShiftedRace(Finding candidate) {
+    private boolean adoptWithShiftedRace(Finding candidate) {
         List<Call> calls = candidate.program().calls();
         int lastRace = IntStream.range(0, calls.size())
                 .filter(i -> calls.get(i).has(Arg.RACE))
@@ -206,19 +230,20 @@ public final class Shrinker {
         for (int shift : RACE_SHIFTS) {
             int delay =
                     Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
-            if (fails(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) {
+            if (adoptIfFailing(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean fails(Finding candidate) {
-        Finding found = test.apply(candidate);
-        if (found == null || !refusal(found.failure()).equals(refusal(failure))) {
+    /** Runs a candidate, and makes it the current case if it has the same failure. Returns whether it has. */
+    private boolean adoptIfFailing(Finding candidate) {
+        Finding found = runCandidate.apply(candidate);
+        if (found == null || !wrongErrorCode(found.failure()).equals(wrongErrorCode(failure))) {
             return false;
         }
-        failing.push(found);
+        failingCandidates.push(found);
         earlier = found.earlier();
         program = found.program();
         failure = found.failure();
@@ -227,10 +252,10 @@ public final class Shrinker {
     }
 
     /**
-     * The errno or the fault with which a call has wrongly failed, or else nothing. Two such failures have one title,
-     * but an EINVAL is not the bug that an ENOMEM is.
+     * The errno or the fault with which a call has wrongly failed; empty for any other failure. Shrinking must keep it,
+     * since a wrong EINVAL and a wrong ENOMEM have the same title but are different bugs.
      */
-    private static OptionalLong refusal(Failure failure) {
+    private static OptionalLong wrongErrorCode(Failure failure) {
         Violation.Mismatch value = failure.mismatch();
         if (value == null) {
             return OptionalLong.empty();
@@ -244,8 +269,8 @@ public final class Shrinker {
         return attempt(Program.of(program.setup(), steps));
     }
 
-    private void dropEarlier() {
-        // A failure that shows only after a batch may come from any of its programs.
+    private void dropEarlierPrograms() {
+        // A failure that names no call, such as a leak, may come from any of the programs. Try each as the last one.
         for (int i = 0; failure.call() == 0 && i < earlier.size(); i++) {
             attempt(earlier.subList(0, i), earlier.get(i));
         }
@@ -253,20 +278,22 @@ public final class Shrinker {
             return;
         }
         for (int i = earlier.size() - 1; i >= 0; i--) {
-            // The kernel may notice only at the next swapoff what a program has left on the swap device.
+            // The kernel may notice damage to a swap device only at the next swapoff. So try this program alone, with a
+            // swapoff.
             Program culprit = earlier.get(i);
             List<Call> calls = new ArrayList<>(culprit.calls());
             calls.add(culprit.setup().as(CallType.SWAPOFF));
             if (failure.crashed() && attempt(List.of(), new Program(culprit.setup(), calls))) {
                 return;
             }
+            // Otherwise try to do without this program.
             List<Program> fewer = new ArrayList<>(earlier);
             fewer.remove(i);
             attempt(fewer, program);
         }
     }
 
-    private void shrinkEarlier() {
+    private void shrinkEarlierPrograms() {
         for (int i = 0; i < earlier.size(); i++) {
             int index = i;
             dropSteps(() -> earlier.get(index), shorter -> {
@@ -283,20 +310,27 @@ public final class Shrinker {
         }
     }
 
-    /** A leak, or a complaint at exit, names no call. The shortest prefix that fails ends with the one to blame. */
+    /**
+     * For a failure that names no call, such as a leak, finds the shortest failing prefix by binary search. Its last
+     * call is the cause, so this then keeps only the calls on that call's pages.
+     */
     private void cutAfterCause() {
-        for (int passing = 0; failure.call() == 0 && program.steps().size() - passing > 1; ) {
-            int middle = (passing + program.steps().size()) / 2;
+        int passingSteps = 0;
+        while (failure.call() == 0 && program.steps().size() - passingSteps > 1) {
+            int middle = (passingSteps + program.steps().size()) / 2;
             if (!attemptSteps(program.steps().subList(0, middle))) {
-                passing = middle;
+                passingSteps = middle;
             }
         }
         if (failure.call() == 0 && !program.calls().isEmpty()) {
-            attempt(ProgramSlice.of(
-                    program, program.calls().get(program.calls().size() - 1).range()));
+            Call cause = program.calls().get(program.calls().size() - 1);
+            attempt(ProgramSlice.of(program, cause.range()));
         }
     }
 
+    /**
+     * Drops the calls that cannot have affected the page with the wrong value, or else the pages of the failing call.
+     */
     private void dropOtherPages() {
         Violation.Mismatch mismatch = failure.mismatch();
         if (failure.call() > 0) {
@@ -305,32 +339,47 @@ public final class Shrinker {
         }
     }
 
-    /** Takes the races and injected failures that play no part out, as they tie steps together and shift the timing. */
+    /**
+     * Removes the needless races and injected failures from the calls in a range of indices, since they tie steps
+     * together and shift the timing. If the failure needs one of them, tries each half of the range.
+     */
     private void dropRacesAndInjections(int from, int to) {
         List<Call> calls = new ArrayList<>(program.calls());
-        if (to <= calls.size()) {
-            calls.subList(from, to).replaceAll(call -> reset(reset(call, Arg.RACE), Arg.FAIL_NTH));
-            if (!calls.equals(program.calls()) && !attempt(new Program(program.setup(), calls)) && to - from > 1) {
-                dropRacesAndInjections(from, (from + to) / 2);
-                dropRacesAndInjections((from + to) / 2, to);
-            }
+        if (to > calls.size()) {
+            // The program has become shorter meanwhile.
+            return;
+        }
+        calls.subList(from, to).replaceAll(Shrinker::withoutRaceAndInjection);
+        if (calls.equals(program.calls()) || attempt(new Program(program.setup(), calls))) {
+            return;
+        }
+        if (to - from > 1) {
+            int middle = (from + to) / 2;
+            dropRacesAndInjections(from, middle);
+            dropRacesAndInjections(middle, to);
         }
     }
 
-    /** Drops the slow calls. One of them costs as much as all others together, in each later attempt. */
-    private void dropSlow() {
+    private static Call withoutRaceAndInjection(Call call) {
+        return reset(reset(call, Arg.RACE), Arg.FAIL_NTH);
+    }
+
+    /** Drops the slow calls early. One of them would cost as much as all others together, in each later attempt. */
+    private void dropSlowCalls() {
         List<Step> steps = new ArrayList<>(program.steps());
         steps.removeIf(step -> step.calls().stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.SLOW)));
         attemptSteps(steps);
     }
 
-    private void dropTypes() {
-        for (CallType type : program.calls().stream()
+    /** In a long program, drops all calls of one type at a time. The mmaps, the races and the last step stay. */
+    private void dropWholeCallTypes() {
+        List<CallType> types = program.calls().stream()
                 .map(Call::type)
                 .distinct()
                 .sorted(Comparator.reverseOrder())
-                .toList()) {
+                .toList();
+        for (CallType type : types) {
             List<Step> steps = new ArrayList<>(program.steps());
             if (type != CallType.MMAP && steps.size() > MANY_STEPS) {
                 steps.subList(0, steps.size() - 1)
@@ -340,20 +389,26 @@ public final class Shrinker {
         }
     }
 
-    /** The first step maps the memory that all others use, so it is only dropped alone. */
-    private void dropSteps(Supplier<Program> current, Predicate<Program> attempt) {
-        for (int size = Math.max(1, current.get().steps().size() / 2); size > 0; size /= 2) {
-            for (int at = size == 1 ? 0 : 1; at < current.get().steps().size(); ) {
+    /**
+     * Drops chunks of consecutive steps: halves of the program first, then quarters, and so on down to single steps.
+     * {@code current} gives the program as it is now, and {@code tryShorter} runs a shorter one and adopts it if it
+     * fails.
+     */
+    private void dropSteps(Supplier<Program> current, Predicate<Program> tryShorter) {
+        for (int chunk = Math.max(1, current.get().steps().size() / 2); chunk > 0; chunk /= 2) {
+            // The first step maps the memory that all others use, so it is only dropped alone.
+            int start = chunk == 1 ? 0 : 1;
+            while (start < current.get().steps().size()) {
                 List<Step> steps = new ArrayList<>(current.get().steps());
-                steps.subList(at, Math.min(steps.size(), at + size)).clear();
-                if (!attempt.test(Program.of(current.get().setup(), steps))) {
-                    at += size;
+                steps.subList(start, Math.min(steps.size(), start + chunk)).clear();
+                if (!tryShorter.test(Program.of(current.get().setup(), steps))) {
+                    start += chunk;
                 }
             }
         }
     }
 
-    /** Drops a move or a fork, and lets the later calls use its source. */
+    /** Drops each fork and each call that moves pages. The later calls then use the parent, or the old address. */
     private void dropMovesAndForks() {
         for (int i = 0; i < program.calls().size(); i++) {
             Call dropped = program.calls().get(i);
@@ -366,6 +421,7 @@ public final class Shrinker {
         }
     }
 
+    /** Returns a call that uses the source of a dropped fork or move instead of its result. */
     private static Call redirected(Call call, Call dropped) {
         if (dropped.type() == CallType.FORK) {
             return call.mm() == dropped.get(Arg.CHILD) ? call.with(Arg.MM, dropped.mm()) : call;
@@ -376,16 +432,16 @@ public final class Shrinker {
     }
 
     private void simplify() {
-        // First, since settings and mappings may matter only for the pages that reclaim happens to choose.
+        // This comes first. Reclaim chooses its own pages, and many settings and mappings matter only for that choice.
         replaceReclaimByPageout();
         resetArguments();
-        tagFromTheStart();
+        enableMteAtMmap();
         simplifyEachCall();
         trimAddressSpace();
     }
 
     private void replaceReclaimByPageout() {
-        attempt(mapped(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
+        attempt(mapSetupAndCalls(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
                 ? call.as(CallType.PAGEOUT).with(Arg.LEN, program.setup().get(Arg.PAGES))
                 : call));
     }
@@ -394,7 +450,7 @@ public final class Shrinker {
     private void resetArguments() {
         for (Arg arg : Arg.values()) {
             if (arg != Arg.PAGES && arg != Arg.DELAY && program.uses(arg)) {
-                attempt(mapped(call -> reset(call, arg)));
+                attempt(mapSetupAndCalls(call -> reset(call, arg)));
             }
         }
     }
@@ -411,8 +467,8 @@ public final class Shrinker {
     }
 
     private void attemptWithout(List<Arg> settings) {
-        if (!isAbandoned()) {
-            attemptAtAnyCost(
+        if (!shouldGiveUp()) {
+            attemptIgnoringBudget(
                     earlier.stream().map(before -> without(settings, before)).toList(), without(settings, program));
         }
     }
@@ -426,32 +482,38 @@ public final class Shrinker {
     }
 
     /** Moves {@code PROT_MTE} from mprotect to mmap. */
-    private void tagFromTheStart() {
-        attempt(mapped(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
+    private void enableMteAtMmap() {
+        attempt(mapSetupAndCalls(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
                 ? call.with(Arg.MTE, call.type() == CallType.MMAP && program.uses(Arg.MTE))
                 : call));
     }
 
+    /** Replaces each call by a simpler variant, from the last call backwards, for as long as one still fails. */
     private void simplifyEachCall() {
         for (int i = program.calls().size() - 1; i >= 0; i--) {
-            boolean simpler = true;
-            while (simpler && i < program.calls().size()) {
+            boolean hasShrunk = true;
+            while (hasShrunk && i < program.calls().size()) {
                 int index = i;
-                simpler = simpler(program.calls().get(i)).stream()
+                hasShrunk = simplerVariants(program.calls().get(i)).stream()
                         .anyMatch(call -> attempt(program.with(index, old -> call)));
             }
         }
     }
 
+    /** Reduces the setup's number of pages to what the calls use. */
     private void trimAddressSpace() {
         int pages = program.calls().stream()
                 .mapToInt(Call::pagesNeeded)
                 .max()
                 .orElse(1);
-        attempt(mapped(call -> call.with(Arg.PAGES, pages)));
+        attempt(mapSetupAndCalls(call -> call.with(Arg.PAGES, pages)));
     }
 
-    private static List<Call> simpler(Call call) {
+    /**
+     * The simpler forms of a call: with one argument reset, on each half of its range, with a race of only two calls,
+     * and as a simpler type of call.
+     */
+    private static List<Call> simplerVariants(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg arg : call.type().args()) {
             if (call.has(arg) && arg != Arg.DELAY && arg != Arg.VA && arg != Arg.TO && arg != Arg.CHILD) {
@@ -466,13 +528,16 @@ public final class Shrinker {
         return calls;
     }
 
-    /** Data and tags become 1, not 0, as 0 is what a lost value reads. */
+    /**
+     * Sets an argument to its simplest value. For data and tags that is 1, since 0 is what a lost value reads as. A
+     * call that no longer races or gets a signal also loses its delay.
+     */
     private static Call reset(Call call, Arg arg) {
         Call plain = call.with(arg, arg == Arg.DATA || arg == Arg.TAG ? Math.min(1, call.get(arg)) : arg.min());
         return plain.has(Arg.RACE) || plain.has(Arg.KILL) ? plain : plain.with(Arg.DELAY, 0);
     }
 
-    private Program mapped(UnaryOperator<Call> change) {
+    private Program mapSetupAndCalls(UnaryOperator<Call> change) {
         return new Program(
                 change.apply(program.setup()),
                 program.calls().stream().map(change).toList());

@@ -20,11 +20,14 @@ import java.util.regex.Pattern;
  * @param skipped whether the whole program skipped itself
  */
 public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean skipped) {
+    /** A result line, such as {@code not ok 3 name}. Group 2 is its number, if it has one. */
     private static final Pattern RESULT = Pattern.compile("(not )?ok(?: (\\d{1,9})\\b.*| .*)?");
+
+    /** The plan line, such as {@code 1..7}. Group 1 is the number of cases that the program intends to run. */
     private static final Pattern PLAN = Pattern.compile("1\\.\\.(\\d{1,9})\\b.*");
 
-    /** The wait status of {@code KSFT_SKIP}. */
-    private static final int SKIP = 4 << 8;
+    /** The wait status of a program that exits with {@code KSFT_SKIP}, which is 4. */
+    private static final int SKIP_STATUS = 4 << Byte.SIZE;
 
     /** The bits of a wait status that hold the signal. */
     private static final int SIGNAL_MASK = 0x7f;
@@ -49,10 +52,10 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         for (String line : run.output().lines().toList()) {
             Matcher result = RESULT.matcher(line);
             Matcher planned = PLAN.matcher(line);
-            // Without a plan, a line that merely starts with "ok" is prose.
-            if (result.matches() && (result.group(2) != null || plan != NO_PLAN || line.matches("not.*|ok( -.*)?"))) {
+            if (result.matches() && isResultLine(line, result.group(2) != null, plan != NO_PLAN)) {
                 String number = result.group(2);
-                // A child process repeats its parent's numbers.
+                // A child process repeats its parent's numbers. The later line counts, unless the earlier one has
+                // failed.
                 cases.merge(
                         number == null ? cases.size() + 1 : Integer.parseInt(number),
                         new Case(reported(line), line),
@@ -64,9 +67,19 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             }
         }
         long status = run.waitStatus();
-        return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), status == SKIP || plan == 0);
+        boolean skipped = status == SKIP_STATUS || plan == 0;
+        return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), skipped);
     }
 
+    /**
+     * Tells a result from prose that happens to start with "ok". Without a number or a plan, it must have a strict
+     * form.
+     */
+    private static boolean isResultLine(String line, boolean hasNumber, boolean hasPlan) {
+        return hasNumber || hasPlan || line.matches("not.*|ok( -.*)?");
+    }
+
+    /** The result in a line. The directives SKIP and TODO make it a skip, and an expected failure (XFAIL) passes. */
     private static KtapResult reported(String line) {
         if (line.matches("(?i).*# *(SKIP|TODO)\\b.*")) {
             return KtapResult.SKIP;
@@ -74,6 +87,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         return line.startsWith("ok") || line.matches("(?i).*# *XFAIL\\b.*") ? KtapResult.OK : KtapResult.NOT_OK;
     }
 
+    /** Says what is wrong with the way a program has ended, beyond what its cases say; empty if nothing is. */
     private static String ending(long status, Collection<Case> cases, int plan, boolean bailedOut) {
         if (status < 0) {
             // The kernel has failed before the program could end.
@@ -82,7 +96,7 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
         if ((status & SIGNAL_MASK) != 0) {
             return Signals.ending(status);
         }
-        if (cases.size() < plan && status != SKIP) {
+        if (cases.size() < plan && status != SKIP_STATUS) {
             return (bailedOut ? "bailed out" : "ended") + " after " + cases.size() + " of " + plan + " cases";
         }
         boolean failed = cases.stream().anyMatch(result -> result.reported == KtapResult.NOT_OK);
@@ -90,15 +104,19 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             // Selftests also bail out to sum up their failed cases.
             return failed && plan != NO_PLAN ? "" : "bailed out";
         }
-        return failed || status == 0 || status == SKIP ? "" : Signals.ending(status);
+        // A failed case explains an exit code other than 0.
+        return failed || status == 0 || status == SKIP_STATUS ? "" : Signals.ending(status);
     }
 
-    /** Whether a case has passed, or without cases the program. */
+    /** Whether some case has passed. A program without cases passes by ending normally. */
     public boolean passedAny() {
         return cases.isEmpty() ? ending.isEmpty() && !skipped : count(KtapResult.OK) > 0;
     }
 
-    /** The cases that fail here, or are skipped although they pass in {@code reference}: a text for each name. */
+    /**
+     * Returns the problems of this run, each as a name that is the same in every run and a text for the report. They
+     * are the failed cases, a bad ending, and whatever is skipped here although it passes in {@code reference}.
+     */
     Map<String, String> problems(TestOutput reference) {
         Map<String, String> problems = new LinkedHashMap<>();
         cases.forEach((number, result) -> {

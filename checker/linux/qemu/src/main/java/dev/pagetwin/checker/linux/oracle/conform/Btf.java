@@ -9,11 +9,18 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The structures and enumerations in a kernel's BPF Type Format data, as {@code /sys/kernel/btf/vmlinux} has it. */
+/**
+ * Reads the structures and enumerations from a kernel's BPF Type Format data, {@code /sys/kernel/btf/vmlinux}. The
+ * kernel's {@code Documentation/bpf/btf.rst} defines the format.
+ *
+ * <p>The data has a header, a list of types and a table of names. Each type is three 32-bit words: the offset of its
+ * name, its kind and its number of items, and its size. Its items follow it. A member of a structure is three words
+ * (name, type id, offset in bits), and an enumerator is two (name, value).
+ */
 final class Btf {
     private static final short MAGIC = (short) 0xeb9f;
 
-    /** The offsets of the header's fields, and its least size. */
+    /** The offsets of the header's fields, and then the header's minimum size. */
     private static final int HEADER_LENGTH = 4, TYPES_START = 8, TYPES_LENGTH = 12, NAMES_START = 16, HEADER_BYTES = 24;
 
     /** The kinds of type whose record is followed by more data. */
@@ -30,11 +37,20 @@ final class Btf {
 
     private static final int TYPE_BYTES = 12, MEMBER_BYTES = 12, ENUMERATOR_BYTES = 8;
 
+    /** The second word of a type has its kind in bits 24 to 28, and its number of items in the low 16 bits. */
+    private static final int KIND_SHIFT = 24, KIND_MASK = 0x1f, COUNT_MASK = 0xffff;
+
     /** Above these bits of a member's offset is the width of a bit field. */
     private static final int BIT_OFFSET_MASK = 0xffffff;
 
-    /** @param items where its {@code count} members or enumerators start in the data */
+    /**
+     * One type.
+     *
+     * @param items where its {@code count} members or enumerators start in the data
+     * @param size the size of a structure or union, in bytes
+     */
     private record Type(int kind, int size, int count, int items) {
+        /** The position after this type's items, where the next type starts. */
         int end() {
             return items
                     + switch (kind) {
@@ -77,10 +93,11 @@ final class Btf {
         return btf;
     }
 
+    /** Parses and records the type that starts at a position. */
     private Type addType(int at) {
         int info = data.getInt(at + Integer.BYTES);
-        int kind = info >> 24 & 0x1f;
-        int count = info & 0xffff;
+        int kind = (info >> KIND_SHIFT) & KIND_MASK;
+        int count = info & COUNT_MASK;
         Type type = new Type(kind, data.getInt(at + 2 * Integer.BYTES), count, at + TYPE_BYTES);
         types.add(type);
         if (kind == STRUCT) {
@@ -132,7 +149,9 @@ final class Btf {
             if (name.equals(member)) {
                 return offset;
             }
-            Long inner = name.isEmpty() ? offsetOf(types.get(data.getInt(item + Integer.BYTES) - 1), member) : null;
+            // A member without a name is an anonymous structure or union, whose members count too.
+            int typeId = data.getInt(item + Integer.BYTES);
+            Long inner = name.isEmpty() ? offsetOf(types.get(typeId - 1), member) : null;
             if (inner != null) {
                 return offset + inner;
             }

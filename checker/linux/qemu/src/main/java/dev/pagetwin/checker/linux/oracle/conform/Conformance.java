@@ -31,9 +31,23 @@ import java.util.function.BinaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs Linux and the model side by side, breadth first. After each call, some result of the model must have the same
- * state in every compared page. The search goes on from those results alone, so the model must follow the whole
- * sequence of calls, not only each change by itself.
+ * Checks that the model can explain what a real kernel does, for {@code pagetwin linux conform}. It makes the same
+ * system calls on Linux and on the model, and compares the states of their pages after each.
+ *
+ * <p>A {@link KernelWorkload} has a <i>start</i>, which is a fixed list of calls, and a set of calls to try after it in
+ * every order. The search is breadth first:
+ *
+ * <ol>
+ *   <li>The model makes a call, and returns every state in which it may end. There are several, since the model leaves
+ *       policy open, such as which pages reclaim takes.
+ *   <li>Linux makes the same call.
+ *   <li>The model's results whose pages agree with Linux's become the next node. So the model must explain the whole
+ *       sequence of calls, and not only each change by itself.
+ *   <li>If no result agrees, that is a {@link Mismatch}.
+ * </ol>
+ *
+ * <p>The search also records the <i>arrows</i>, the transitions in the model's state diagrams, that Linux has provably
+ * taken. {@link ConformanceReport} prints the results.
  */
 public final class Conformance {
     /** A page before and after a call that has changed it. */
@@ -55,7 +69,12 @@ public final class Conformance {
         }
     }
 
-    /** @param exhausted whether the last calls led to no new state */
+    /**
+     * The size of the search for one workload.
+     *
+     * @param exhausted whether it ended because the last calls led to no new state
+     * @param depth how many calls deep it went after the start
+     */
     record Searched(String workload, int states, int calls, int depth, boolean exhausted) {
         /** Adds another case of the same test. */
         Searched plus(Searched other) {
@@ -73,7 +92,10 @@ public final class Conformance {
      *
      * @param memory the state of the system call specification, which tells what calls are defined
      * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
-     * @param limits the limits that the model has met in the calls
+     * @param limits the known differences from Linux that the model has run into in these calls
+     * @param calls the calls that lead to it
+     * @param pages the compared pages, as Linux shows them
+     * @param model the states of the model that show the same pages
      */
     private record Node(
             List<Call> calls,
@@ -89,6 +111,7 @@ public final class Conformance {
                     vmas.add(memory.vma(mm, va));
                 }
             }
+            // The model's states show the same pages, so any of them will do for the rest.
             Machine sample = model.iterator().next().machine();
             List<Boolean> holes = sample.bounds().offsetIds().stream()
                     .map(offset -> !sample.file().entries().has(offset))
@@ -97,20 +120,24 @@ public final class Conformance {
             List<AbstractPage> relevant = pages.stream()
                     .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY))
                     .toList();
-            return new Identity(
-                    relevant, vmas, holes, sample.mms().sum(mm -> mm.pins().size()));
+            int pins = sample.mms().sum(mm -> mm.pins().size());
+            return new Identity(relevant, vmas, holes, pins);
         }
     }
 
-    /** The search visits one node of each identity. Pins and the file's holes matter, but no page's state has them. */
+    /**
+     * What makes two nodes the same, so that the search visits only one of them. Pins and the holes of the file affect
+     * later calls, but do not show in any page's state.
+     */
     private record Identity(List<AbstractPage> pages, List<Vma> vmas, List<Boolean> holes, int pins) {}
 
     /**
-     * The state after the start of a workload. The cases of a litmus test can differ in their setup and their pages.
+     * The state in which the start of a workload has ended. A litmus test gives one workload for each of its cases, all
+     * with the same name. They can differ in their setup and their pages.
      */
     private record EndState(String workload, Call setup, List<String> addresses, Identity identity) {}
 
-    /** How many end states of one litmus test are followed by {@code any}. Each costs up to some hundred calls. */
+    /** From how many end states of one litmus test the search goes on. Each costs up to a few hundred calls. */
     static final int MAX_FOLLOWED = 4;
 
     private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
@@ -120,9 +147,11 @@ public final class Conformance {
 
     final Seen inLinux = new Seen();
     final Seen inModel = new Seen();
+
+    /** The size of the search, by the name of the workload. */
     final Map<String, Searched> searched = new LinkedHashMap<>();
 
-    /** What the model lacks for the calls that were left out. */
+    /** The features that the model lacks, and for which calls were left out. */
     final Set<String> lacking = new TreeSet<>();
 
     /** For each workload whose start did not run to its end on both sides, the call at which it stopped. */
@@ -131,14 +160,21 @@ public final class Conformance {
     /** The mismatches by their title, each list in the order of the search. */
     final Map<String, List<Mismatch>> mismatches = new LinkedHashMap<>();
 
+    /** For each arrow that Linux has taken, the shortest program that shows it. */
     private final Map<Sighting, Program> sightings = new HashMap<>();
     private final Set<EndState> endStates = new HashSet<>();
     private final PageSource linux;
     private final Choosing release;
     private final Progress progress;
-    private int compared;
 
-    /** @param release the operations and the usual policy of the kernel */
+    /** The number of calls that were compared so far. */
+    private int comparedCalls;
+
+    /**
+     * Creates a search that has seen nothing yet.
+     *
+     * @param release the operations that the kernel's release has, and its usual choices of policy
+     */
     public Conformance(PageSource linux, Choosing release, Progress progress) {
         this.linux = linux;
         this.release = release;
@@ -153,30 +189,12 @@ public final class Conformance {
      * @throws Unsupported if the kernel's state cannot be read
      */
     public void search(KernelWorkload workload) {
-        int comparedBefore = compared;
+        int comparedBefore = comparedCalls;
         WorkloadModel model = new WorkloadModel(workload, release);
-        List<Node> level = List.of(new Node(
-                List.of(),
-                Memory.initial(workload.start().setup()),
-                model.pages(model.boot()),
-                Set.of(model.boot()),
-                Set.of(),
-                Set.of()));
-        for (Call call : workload.start().calls()) {
-            level = expand(model, level, List.of(call), new HashSet<>());
-            if (level.isEmpty()) {
-                cutShort.putIfAbsent(workload.name(), call);
-            }
-        }
+        List<Node> level = runStart(model);
         Set<Identity> visited = new HashSet<>();
         level.forEach(node -> visited.add(node.identity()));
-        boolean isNew = !level.isEmpty()
-                && endStates.add(new EndState(
-                        workload.name(),
-                        workload.start().setup(),
-                        workload.addresses(),
-                        level.get(0).identity()));
-        int maxDepth = isNew && endStates(workload.name()) <= MAX_FOLLOWED ? workload.depth() : 0;
+        int maxDepth = recordEndState(workload, level) ? workload.depth() : 0;
         int depth = 0;
         for (; depth < maxDepth && !level.isEmpty(); depth++) {
             level = expand(model, level, workload.calls(), visited);
@@ -186,10 +204,35 @@ public final class Conformance {
                 new Searched(
                         workload.name(),
                         visited.size(),
-                        compared - comparedBefore,
+                        comparedCalls - comparedBefore,
                         depth,
                         depth > 0 && level.isEmpty()),
                 Searched::plus);
+    }
+
+    /** Compares the calls of a workload's start. Returns the node after them, or nothing if they were cut short. */
+    private List<Node> runStart(WorkloadModel model) {
+        KernelWorkload workload = model.workload();
+        Memory memory = Memory.initial(workload.start().setup());
+        Node boot = new Node(List.of(), memory, model.pages(model.boot()), Set.of(model.boot()), Set.of(), Set.of());
+        List<Node> level = List.of(boot);
+        for (Call call : workload.start().calls()) {
+            level = expand(model, level, List.of(call), new HashSet<>());
+            if (level.isEmpty()) {
+                cutShort.putIfAbsent(workload.name(), call);
+            }
+        }
+        return level;
+    }
+
+    /** Records the state after a workload's start, and returns whether the search should go on from it. */
+    private boolean recordEndState(KernelWorkload workload, List<Node> afterStart) {
+        if (afterStart.isEmpty()) {
+            return false;
+        }
+        Identity identity = afterStart.get(0).identity();
+        boolean isNew = endStates.add(new EndState(workload.name(), workload.start().setup(), workload.addresses(), identity));
+        return isNew && endStates(workload.name()) <= MAX_FOLLOWED;
     }
 
     /** The number of distinct states in which the starts of the workloads with this name have ended. */
@@ -199,6 +242,7 @@ public final class Conformance {
                 .count();
     }
 
+    /** Makes each call in each node of a level, and returns the nodes that have not been visited yet. */
     private List<Node> expand(WorkloadModel model, List<Node> level, List<Call> calls, Set<Identity> visited) {
         List<Node> next = new ArrayList<>();
         for (Node node : level) {
@@ -213,8 +257,8 @@ public final class Conformance {
     }
 
     /**
-     * Makes a call on both sides. Returns null if it is not defined in this state, if the model lacks it, or if they
-     * differ.
+     * Makes a call on both sides, and returns the node after it. Returns null if the call is not defined in this state,
+     * if the model lacks it, or if the two sides differ in more than minor flags.
      */
     private @Nullable Node compare(WorkloadModel model, Node node, Call call) {
         Memory memory = new Step(call).predict(node.memory());
@@ -227,19 +271,19 @@ public final class Conformance {
             return null;
         }
         KernelWorkload workload = model.workload();
-        compared++;
-        progress.at(workload.name() + ", " + Phrases.count(compared, "call"), 0, 0);
+        comparedCalls++;
+        progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), 0, 0);
         Program program = new Program(workload.start().setup(), node.calls()).then(List.of(call));
         List<AbstractPage> observed;
         try {
             observed = without(node.ignored(), linux.after(workload, program.calls()));
         } catch (PageSource.KernelFailure failure) {
-            add(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
+            addMismatch(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
             return null;
         }
         inLinux.add(node.pages(), call, observed);
 
-        Map<List<AbstractPage>, Set<WorkloadModel.State>> results = results(model, ends, node.ignored());
+        Map<List<AbstractPage>, Set<WorkloadModel.State>> results = resultsByPages(model, ends, node.ignored());
         results.keySet().forEach(result -> inModel.add(node.pages(), call, result));
         Set<WorkloadModel.State> agreeing = results.get(observed);
         Set<PlanLimit> limits = ends.limits();
@@ -252,15 +296,16 @@ public final class Conformance {
                     observed,
                     new LinkedHashSet<>(results.keySet()),
                     limits);
-            add(mismatch);
+            addMismatch(mismatch);
+            // If only minor flags differ, go on, and ignore them from here on.
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
-            Set<WorkloadModel.State> close = results(model, ends, ignored).get(without(ignored, observed));
+            Set<WorkloadModel.State> close = resultsByPages(model, ends, ignored).get(without(ignored, observed));
             return close == null
                     ? null
                     : new Node(program.calls(), memory, without(ignored, observed), close, ignored, limits);
         }
-        // A call that has changed no page is no evidence of the steps within it.
+        // Record the arrows that the call must have taken. A call that has changed no page is no evidence for any.
         if (!without(DIRTY, observed).equals(without(DIRTY, node.pages()))) {
             for (Sighting sighting : ends.surelyTaken(agreeing)) {
                 sightings.merge(sighting, program, SHORTER);
@@ -269,14 +314,14 @@ public final class Conformance {
         return new Node(program.calls(), memory, observed, agreeing, node.ignored(), limits);
     }
 
-    private void add(Mismatch mismatch) {
+    private void addMismatch(Mismatch mismatch) {
         mismatches
                 .computeIfAbsent(mismatch.title(), unused -> new ArrayList<>())
                 .add(mismatch);
     }
 
     /** The states in which a call may end, by the pages that they show. */
-    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> results(
+    private static Map<List<AbstractPage>, Set<WorkloadModel.State>> resultsByPages(
             WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<WorkloadModel.State>> results = new LinkedHashMap<>();
         for (WorkloadModel.State state : ends.arrows().keySet()) {
@@ -287,15 +332,16 @@ public final class Conformance {
     }
 
     /**
-     * Also leaves out {@code PG_dirty} of an anonymous folio outside the swap cache, which reclaim writes in any case.
+     * Returns pages without some flags, for comparing them. Also clears {@code PG_dirty} of an anonymous folio outside
+     * the swap cache: reclaim writes such a folio in any case, so the flag makes no difference.
      */
     private static List<AbstractPage> without(Set<Flag> flags, List<AbstractPage> pages) {
-        List<AbstractPage> compared = new ArrayList<>();
+        List<AbstractPage> masked = new ArrayList<>();
         for (AbstractPage page : pages) {
             boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);
-            compared.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(flags));
+            masked.add((alwaysWritten ? page.with(Flag.DIRTY_FOLIO, false) : page).without(flags));
         }
-        return compared;
+        return masked;
     }
 
     /** The arrows of the state diagrams that Linux has taken so far, for a kernel with this {@code uname -r}. */

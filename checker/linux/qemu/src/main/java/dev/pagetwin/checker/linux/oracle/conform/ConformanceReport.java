@@ -19,12 +19,16 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The result of a {@link Conformance} search.
+ * The report of a {@link Conformance} search: how much was compared, and where Linux and the model differ.
+ *
+ * <p>Mismatches are grouped by their {@linkplain Mismatch#title title}. A {@link ModelLimit} is a known difference
+ * between the model and Linux, and lists the titles that it explains. Two things need attention: a mismatch that no
+ * limit explains ({@link #unlisted}), and a listed title that Linux no longer shows ({@link #stale}).
  *
  * @param limits the titles that each limit explains
  */
 public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>> limits) {
-    /** The report for a release, with each limit that has titles there. */
+    /** The report for a kernel of some release, with the limits that apply to that release. */
     public static ConformanceReport of(Conformance search, LinuxRelease release) {
         Map<ModelLimit, List<String>> limits = new LinkedHashMap<>();
         ModelLimit.ALL.forEach(limit -> limits.put(limit, limit.titlesOn(release)));
@@ -32,7 +36,10 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return new ConformanceReport(search, limits);
     }
 
-    /** This report for a search of only some workloads, which need not show every limit. */
+    /**
+     * Drops the titles that were not seen. A search of only some workloads need not show every limit, so they are not
+     * stale.
+     */
     public ConformanceReport withoutUnseenLimits() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(limits);
         seen.replaceAll((limit, titles) ->
@@ -52,7 +59,10 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
                 .toList();
     }
 
-    /** A limit explains a mismatch only if the model has met it, since {@code run} would otherwise give no warning. */
+    /**
+     * The mismatches with a title that no limit explains. A limit that has a name explains only those in whose calls
+     * the model has run into it. In the others, {@code pagetwin linux run} would not warn of the limit.
+     */
     private List<Mismatch> unexplained(String title) {
         List<Mismatch> left = new ArrayList<>(mismatches(title));
         limits.forEach((limit, titles) -> {
@@ -82,7 +92,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return search.mismatches.values().stream().mapToInt(List::size).sum();
     }
 
-    /** Every page state that either side has shown, one in a line. */
+    /** A line for each page state that was seen, which says whether Linux, the model or both have shown it. */
     public List<String> states() {
         Map<String, String> sides = new TreeMap<>();
         search.inModel.states().forEach(state -> sides.put(state.toString(), "model  "));
@@ -97,23 +107,10 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
 
     /** What was searched, how much each side has shown, and each difference. */
     public List<String> lines(Colours colours) {
-        Table workloads = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
-        for (Conformance.Searched workload : search.searched.values()) {
-            long endStates = search.endStates(workload.workload());
-            String followed = Math.min(endStates, Conformance.MAX_FOLLOWED) + " of " + endStates;
-            workloads.row(
-                    workload.workload(),
-                    followed,
-                    workload.states(),
-                    workload.calls(),
-                    workload.depth(),
-                    workload.exhausted() ? "yes" : "no");
-        }
-        Table sides = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
-        addCounts(sides, "states", search.inLinux.states(), search.inModel.states());
-        addCounts(sides, "changes", search.inLinux.changes(), search.inModel.changes());
-
-        List<List<String>> paragraphs = new ArrayList<>(List.of(workloads.lines(colours), sides.lines(colours)));
+        List<List<String>> paragraphs = new ArrayList<>();
+        paragraphs.add(workloadTable().lines(colours));
+        paragraphs.add(comparisonTable().lines(colours));
+        // Here "any" is the litmus test's keyword for every possible call.
         paragraphs.add(Wrap.words(
                 "followed: ",
                 "the distinct end states of a litmus test that any has followed, at most " + Conformance.MAX_FOLLOWED
@@ -137,6 +134,26 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return lines;
     }
 
+    /** The size of the search for each workload. */
+    private Table workloadTable() {
+        Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
+        for (Conformance.Searched workload : search.searched.values()) {
+            long endStates = search.endStates(workload.workload());
+            String followed = Math.min(endStates, Conformance.MAX_FOLLOWED) + " of " + endStates;
+            String exhausted = workload.exhausted() ? "yes" : "no";
+            table.row(workload.workload(), followed, workload.states(), workload.calls(), workload.depth(), exhausted);
+        }
+        return table;
+    }
+
+    /** How many states and changes of a page each side has shown. */
+    private Table comparisonTable() {
+        Table table = new Table("of one page", ">Linux", ">model", ">only Linux", ">only model");
+        addCounts(table, "states", search.inLinux.states(), search.inModel.states());
+        addCounts(table, "changes", search.inLinux.changes(), search.inModel.changes());
+        return table;
+    }
+
     private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
         long inBoth = linux.stream().filter(model::contains).count();
         table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
@@ -146,6 +163,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return search.mismatches.getOrDefault(title, List.of());
     }
 
+    /** The paragraph for a limit, with the number of calls for each of its titles. */
     private List<String> describe(ModelLimit limit, List<String> titles) {
         List<String> lines = new ArrayList<>(Wrap.words("limit: ", limit.difference() + " " + limit.reason()));
         for (String title : titles) {
@@ -156,6 +174,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return lines;
     }
 
+    /** The paragraph for unexplained mismatches with one title, which shows the one with the shortest program. */
     private static List<String> describe(List<Mismatch> alike) {
         Mismatch shortest = Collections.min(
                 alike,

@@ -12,7 +12,17 @@ import dev.pagetwin.spec.monitor.Descriptor;
 import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns what the plugin and the executor have read in an {@code observe} call into an {@link AbstractPage}. */
+/**
+ * Builds the {@link AbstractPage} of a real kernel's page, so that it can be compared with the model's. An
+ * {@code observe} call gives three sources for it:
+ *
+ * <ul>
+ *   <li>{@code procfs}: the flags that the executor, our program in the guest, reads from pagemap and kpageflags;
+ *   <li>{@code descriptor}: the raw page table entry;
+ *   <li>{@code state}: the frames, swap slots and mappings that our QEMU plugin reads from the kernel's memory. Only
+ *       this has the exclusive bit, the swap count and the saved tags.
+ * </ul>
+ */
 public final class GuestPages {
     /** The page size of a conformance run. The bits of a descriptor that matter here are the same for every size. */
     static final int PAGE_SIZE = 4096;
@@ -25,8 +35,8 @@ public final class GuestPages {
     private GuestPages() {}
 
     /**
-     * Adds the dirty bits of a mapped page. As {@code ptep_get} does, this gathers the PTE's from its whole contpte
-     * block.
+     * Adds the dirty bits of a mapped page's PTE and folio. As in {@code ptep_get}, a PTE in a contpte block is dirty
+     * if any PTE of the block is.
      */
     static AbstractPage withDirtyBits(AbstractPage page, PageState procfs, long[] descriptors) {
         if (page.mapcount() == 0) {
@@ -34,9 +44,15 @@ public final class GuestPages {
         }
         int block = procfs.has("cont") ? CONT_PTES : 1;
         int first = procfs.page() / block * block;
-        boolean dirty = Arrays.stream(descriptors, first, first + block)
-                .anyMatch(pte -> (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE);
+        boolean dirty = Arrays.stream(descriptors, first, first + block).anyMatch(GuestPages::isDirty);
         return page.with(Flag.DIRTY_PTE, dirty).with(Flag.DIRTY_FOLIO, procfs.has("dirty"));
+    }
+
+    /**
+     * Software marks a PTE dirty with {@code PTE_DIRTY}, and hardware by clearing {@code PTE_RDONLY} of a writable one.
+     */
+    private static boolean isDirty(long pte) {
+        return (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE;
     }
 
     /**
@@ -95,7 +111,10 @@ public final class GuestPages {
         return null;
     }
 
-    /** The pages of a THP under a PMD share their descriptor, and so are told apart by their addresses. */
+    /**
+     * Whether a mapping with the right descriptor is that of this page. Only the pages of a THP under a PMD share a
+     * descriptor, and they are told apart by their index in the PMD.
+     */
     private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
         int pmdPages = pageSize / Long.BYTES;
         return !mapping.pmd()
@@ -112,6 +131,9 @@ public final class GuestPages {
                 .with(Flag.TAGGED_PTE, bits.tagged());
     }
 
+    /**
+     * Adds what the plugin has read of a page's frame. Returns null if it has no such frame with the same map count.
+     */
     private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState state) {
         for (GuestState.Frame frame : state.frames()) {
             if (frame.pfn() == pfn && frame.mapcount() == page.mapcount()) {
@@ -125,6 +147,7 @@ public final class GuestPages {
         return null;
     }
 
+    /** Adds the swap count and the saved tags of a slot. Returns null if the plugin has not read that slot. */
     private static @Nullable AbstractPage withSlot(AbstractPage page, long entry, GuestState state) {
         for (GuestState.Slot slot : state.slots()) {
             if (slot.entry() == entry) {

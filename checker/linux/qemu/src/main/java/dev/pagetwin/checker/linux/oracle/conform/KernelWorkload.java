@@ -18,18 +18,25 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A start, and the calls that are made in every order after it. {@code workloads.txt} and {@link LitmusWorkloads} have
- * them.
+ * The input of one {@link Conformance} search: a fixed <i>start</i>, and the calls that are made in every order after
+ * it. Workloads come from {@code workloads.txt} and from {@link LitmusWorkloads}.
+ *
+ * <p>The model cannot afford the 512 pages of a THP. So a folio that is larger than a contpte block has two pages in
+ * the model, each of which stands for half of the real ones; see {@link #scale()}.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param depth the most calls after the start
- * @param everyPolicy whether the model may make any choice of policy. If not, it makes those of a litmus test
- * @param recorded whether CI runs the workload, and its arrows are recorded
+ * @param everyPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
+ *     makes the usual choices, as in a litmus test
+ * @param recorded whether CI runs the workload, and the transitions of the state diagrams that it shows are recorded
+ * @param calls the calls to try in each state after the start
  */
 public record KernelWorkload(
         String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
     /** The order of a contpte block. A larger folio has two pages in the model. */
     private static final int CONT_ORDER = 4;
+
+    private static final int MTE_TAGS = 16;
 
     /** In a workload of at most this many pages, each page is compared. */
     private static final int FEW_PAGES = 4;
@@ -55,7 +62,7 @@ public record KernelWorkload(
         return start.then(calls).calls();
     }
 
-    /** The parent, and at least one child. */
+    /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
         return 1 + allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
     }
@@ -66,7 +73,8 @@ public record KernelWorkload(
     }
 
     /**
-     * The pages whose states are compared: if there are many, the first and the last of each range that a call names.
+     * The pages whose states are compared. A small workload compares all. A large one compares the first and the last
+     * page of each range that a call names.
      */
     List<Integer> comparedPages() {
         if (pages() <= FEW_PAGES) {
@@ -99,19 +107,24 @@ public record KernelWorkload(
 
     static int scale(Call setup) {
         int order = setup.get(Arg.ORDER);
-        return order > CONT_ORDER ? 1 << order - 1 : 1;
+        return order > CONT_ORDER ? 1 << (order - 1) : 1;
     }
 
+    /** The translation of this workload's system calls into the model's operations. */
     CallPlans plans() {
         boolean pmd = start.setup().get(Arg.ORDER) == Bounds.MAX_ORDER;
         return new CallPlans(new FolioSizes(bounds().order(), /* smaller= */ false, pmd), List.of(0));
     }
 
+    /** Whether the swap device does its I/O asynchronously. */
     boolean asynchronous() {
         return start.setup().is(Arg.SWAP, "loop");
     }
 
-    /** A model that does not run out of frames or slots. A freed slot belongs to no page, so the slot cache is off. */
+    /**
+     * The size and the configuration of the model. It has so many frames and slots that it never runs out. Its swap
+     * slot cache is off, since a freed slot shows in no page's state.
+     */
     Bounds bounds() {
         Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
@@ -120,8 +133,10 @@ public record KernelWorkload(
                 .filter(call -> call.type() == CallType.MMAP)
                 .mapToInt(Call::len)
                 .sum();
-        int ample = (processes() + 2) * Math.max(2, mapped);
-        return new Bounds(processes(), pages(), 2 * ample, ample, 1, 16, CallPlans.DATA_VALUES, profile)
+        int slots = (processes() + 2) * Math.max(2, mapped);
+        int frames = 2 * slots;
+        int granules = 1;
+        return new Bounds(processes(), pages(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
                 .withOffsets(start.then(calls).uses(Arg.MAP) ? Math.min(pages(), CallPlans.MOST_OFFSETS) : 0)
                 .withOrder(order)
                 .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);

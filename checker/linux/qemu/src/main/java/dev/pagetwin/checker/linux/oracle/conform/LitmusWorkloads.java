@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/** The committed litmus tests as workloads. Each case is a start, which the calls of {@code any} follow. */
+/**
+ * Turns the committed litmus tests into workloads for {@link Conformance}. Each case of a test becomes the start of a
+ * workload. After it, the search tries each call of {@code any}, the litmus keyword that stands for every possible
+ * single call.
+ */
 public final class LitmusWorkloads {
     private LitmusWorkloads() {}
 
@@ -38,8 +42,8 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * A workload for each case of a test, the last case first. If the test has {@code any} itself, the choice of no
-     * call comes first, and then each single call.
+     * Returns a workload for each case of a test, in reverse order. If the test uses {@code any} itself, only the cases
+     * in which that chooses no call or one call are taken, and the former come first.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
@@ -56,7 +60,7 @@ public final class LitmusWorkloads {
         return workloads;
     }
 
-    /** The calls one after the other, without injected failures and without the test's own observations. */
+    /** Returns a program without its races, signals, injected failures and {@code observe} calls. */
     private static Program undisturbed(Program program) {
         List<Call> calls = Variant.inSequence(program.map(call -> call.with(Arg.KILL, false))).calls().stream()
                 .filter(call -> call.type() != CallType.OBSERVE)
@@ -65,12 +69,13 @@ public final class LitmusWorkloads {
         return new Program(program.setup(), calls);
     }
 
+    /** Returns the workload with this start, and with the calls that {@code any} would choose from after it. */
     private static KernelWorkload followedByAny(String name, Program start) {
         boolean allHaveExited = count(start, CallType.EXIT) > count(start, CallType.FORK);
         if (allHaveExited) {
             return workload(name, start, List.of());
         }
-        // Without a size, the parser leaves room for mremap.
+        // Let the litmus parser list the calls. With the number of pages reset, it also leaves room for an mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
         List<Call> calls = choices.stream()
@@ -83,9 +88,11 @@ public final class LitmusWorkloads {
         return program.calls().stream().filter(call -> call.type() == type).count();
     }
 
+    /** Makes a workload of real calls, whose addresses and lengths it scales down to pages of the model. */
     private static KernelWorkload workload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.scale(start.setup());
-        Call setup = start.setup().with(Arg.PAGES, Math.max(2, (start.setup().get(Arg.PAGES) + scale - 1) / scale));
+        int modelPages = (start.setup().get(Arg.PAGES) + scale - 1) / scale;
+        Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
         // A call without a length would change only one of the real pages that a page of the model stands for.
         List<Call> following = calls.stream()
                 .filter(call ->

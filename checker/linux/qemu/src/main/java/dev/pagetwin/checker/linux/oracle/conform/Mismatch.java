@@ -13,13 +13,18 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A change of state that Linux has shown, and that no choice of the model explains.
+ * A call after which Linux's pages are in a state that no result of the model has. Found by {@link Conformance}.
+ *
+ * <p>Pages are compared as lists of <i>words</i>, such as {@code writable} or {@code swap-entry}; see
+ * {@link AbstractPage#words}.
  *
  * @param program the calls that lead to it; the last one makes the change
  * @param address the first page that differs, such as {@code A0}
  * @param model that page in the closest of the model's results, or null if the model cannot finish the call
  * @param failure the title of the check that Linux has failed, or empty
- * @param limitsMet the limits that the model has met in these calls
+ * @param limitsMet the known differences from Linux that the model has run into in these calls
+ * @param before that page before the call
+ * @param linux that page after the call, on Linux
  */
 record Mismatch(
         Program program,
@@ -30,7 +35,8 @@ record Mismatch(
         String failure,
         Set<PlanLimit> limitsMet) {
     /**
-     * The flags that count only if nothing else differs. After a difference in these, the search goes on without them.
+     * The minor flags, which are reported only if nothing else differs. After such a mismatch, the search goes on and
+     * ignores the flag.
      */
     static final Set<Flag> MINOR = Set.of(Flag.CONT, Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
@@ -39,7 +45,10 @@ record Mismatch(
         return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title, Set.of());
     }
 
-    /** Compares the pages of Linux with each result of the model. None of those may be equal to them. */
+    /**
+     * Returns the mismatch between Linux's pages and the model's closest result: the one that differs in the fewest
+     * major words, and then in the fewest words of all. No result may be equal to Linux's pages.
+     */
     static Mismatch closest(
             Program program,
             List<String> addresses,
@@ -51,25 +60,25 @@ record Mismatch(
             return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "", limitsMet);
         }
         Comparator<List<AbstractPage>> byMajorWords =
-                Comparator.comparingInt(result -> distance(major(linux), major(result)));
+                Comparator.comparingInt(result -> distance(withoutMinorFlags(linux), withoutMinorFlags(result)));
         List<AbstractPage> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
-        Set<Flag> hidden = major(linux).equals(major(closest)) ? Set.of() : MINOR;
+        Set<Flag> ignoredFlags = withoutMinorFlags(linux).equals(withoutMinorFlags(closest)) ? Set.of() : MINOR;
         int page = 0;
-        while (linux.get(page).without(hidden).equals(closest.get(page).without(hidden))) {
+        while (linux.get(page).without(ignoredFlags).equals(closest.get(page).without(ignoredFlags))) {
             page++;
         }
         return new Mismatch(
                 program,
                 addresses.get(page),
                 before.get(page),
-                linux.get(page).without(hidden),
-                closest.get(page).without(hidden),
+                linux.get(page).without(ignoredFlags),
+                closest.get(page).without(ignoredFlags),
                 "",
                 limitsMet);
     }
 
-    private static List<AbstractPage> major(List<AbstractPage> pages) {
+    private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
         return pages.stream().map(page -> page.without(MINOR)).toList();
     }
 
@@ -78,6 +87,7 @@ record Mismatch(
         return model != null && model.has(flag) != linux.has(flag);
     }
 
+    /** The number of words that only one side has, over all pages. */
     private static int distance(List<AbstractPage> linux, List<AbstractPage> model) {
         int words = 0;
         for (int i = 0; i < linux.size(); i++) {

@@ -25,12 +25,17 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A stock kernel under QEMU. Its programs are {@link Arg#SETTLED}, like those that give a litmus test its outcomes. */
+/**
+ * The Linux side of a {@link Conformance} search: a stock kernel under QEMU, which makes calls and shows the state of
+ * its pages. Our QEMU plugin reads that state from the kernel's memory, which it can do only while no kernel thread is
+ * at work on the pages. The programs are {@link Arg#SETTLED}, like those of a litmus test.
+ */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
 
+    /** How often to try reading the state, with a sleep in between. */
     private static final int TRIES_TO_READ = 3;
 
     private final Runner runner;
@@ -58,27 +63,33 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      */
     @Override
     public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
-        // Many calls follow the same earlier ones, whose result the runner keeps as a snapshot.
-        passed(runner.pauseAfter(null, program(workload, calls.subList(0, calls.size() - 1))), calls);
-        Program program = program(workload, calls);
-        List<Call> observations = observations(
+        // Many calls are tried after the same earlier ones. The runner keeps the state after those as a snapshot.
+        requirePassed(runner.pauseAfter(null, realProgram(workload, calls.subList(0, calls.size() - 1))), calls);
+        Program program = realProgram(workload, calls);
+        List<Call> observations = observeCalls(
                 workload, memoryAfter(Memory.initial(workload.start().setup()), calls));
         for (int tries = 0; tries < TRIES_TO_READ; tries++) {
-            List<AbstractPage> pages = read(workload, program, observations, calls);
+            List<AbstractPage> pages = readPages(workload, program, observations, calls);
             if (pages != null) {
                 return pages;
             }
+            // Let the kernel finish its work, and try again.
             program = program.then(observations)
                     .then(List.of(AWAIT_IO.with(Arg.MM, observations.get(0).mm())));
         }
         throw new Unsupported("the plugin could not read the kernel's state after " + calls);
     }
 
-    /** Returns null if the plugin has read nothing, as it does while a thread such as khugepaged is runnable. */
-    private @Nullable List<AbstractPage> read(
+    /**
+     * Resumes a program with {@code observe} calls, and returns the compared pages. Returns null if the plugin has read
+     * nothing, which happens while a thread such as khugepaged is runnable.
+     *
+     * @param calls the workload's calls, for error messages
+     */
+    private @Nullable List<AbstractPage> readPages(
             KernelWorkload workload, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
-        Trace trace = passed(runner.resume(observing, false), calls);
+        Trace trace = requirePassed(runner.resume(observing, false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
         for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
@@ -90,9 +101,9 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
                 AbstractPage page =
                         GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
-                pages.put(
-                        Arg.MM.text(end.mm()) + end.page() / workload.scale(),
-                        page.with(Flag.CONT, workload.scale() == 1 && end.has("cont")));
+                String address = Arg.MM.text(end.mm()) + end.page() / workload.scale();
+                // A scaled-down folio has no contpte blocks in the model.
+                pages.put(address, page.with(Flag.CONT, workload.scale() == 1 && end.has("cont")));
             }
         }
         return workload.addresses().stream()
@@ -100,7 +111,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 .toList();
     }
 
-    private static Trace passed(Outcome outcome, List<Call> calls) {
+    /** Returns the trace of a program that has passed and is paused, and throws for any other. */
+    private static Trace requirePassed(Outcome outcome, List<Call> calls) {
         if (!outcome.paused()) {
             Failure failure = outcome.failure();
             if (failure != null) {
@@ -111,10 +123,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return outcome.trace();
     }
 
-    /** The plugin reads the pages at both ends of a call's range, so one call shows two pages of the model. */
-    private static List<Call> observations(KernelWorkload workload, Memory memory) {
+    /**
+     * Returns the {@code observe} calls for all compared pages that are mapped. The plugin reads the pages at both ends
+     * of a call's range, so each call covers two of them.
+     */
+    private static List<Call> observeCalls(KernelWorkload workload, Memory memory) {
         List<Call> observations = new ArrayList<>();
-        for (int mm : processes(memory)) {
+        for (int mm : liveProcesses(memory)) {
             List<Integer> mapped = workload.comparedPages().stream()
                     .filter(va -> memory.vma(mm, va).mapped())
                     .toList();
@@ -125,20 +140,25 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                         .with(Arg.MM, mm)
                         .with(Arg.VA, first)
                         .with(Arg.LEN, last - first + 1);
-                observations.add(scaled(pair, workload));
+                observations.add(scaledUp(pair, workload));
             }
         }
         return observations;
     }
 
-    private static Program program(KernelWorkload workload, List<Call> calls) {
+    /**
+     * Translates a workload's calls into the program that the kernel runs. It has real page numbers, and further calls
+     * that make reclaim and KSM predictable.
+     */
+    private static Program realProgram(KernelWorkload workload, List<Call> calls) {
         List<Call> real = new ArrayList<>();
         Memory memory = Memory.initial(workload.start().setup());
         for (Call call : calls) {
             if (call.type() == CallType.RECLAIM) {
-                processes(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
+                // Reclaim would skip the pages that were accessed recently.
+                liveProcesses(memory).forEach(mm -> real.add(CLEAR_YOUNG.with(Arg.MM, mm)));
             }
-            real.add(scaled(call, workload));
+            real.add(scaledUp(call, workload));
             memory = memoryAfter(memory, List.of(call));
             if (call.type() == CallType.KSM) {
                 // ksmd wakes once more after it is stopped, and the plugin reads nothing while it can run.
@@ -149,7 +169,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
-    private static Call scaled(Call call, KernelWorkload workload) {
+    private static Call scaledUp(Call call, KernelWorkload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
             real = real.with(arg, call.get(arg) * workload.scale());
@@ -165,7 +185,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return memory;
     }
 
-    private static List<Integer> processes(Memory memory) {
+    private static List<Integer> liveProcesses(Memory memory) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
                 .boxed()

@@ -4,7 +4,10 @@ import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 
-/** The arrows that stock kernels were seen to take, as {@code pagetwin linux conform --record} wrote them. */
+/**
+ * The committed recordings of which arrows, that is transitions in the model's state diagrams, stock kernels were seen
+ * to take. {@code pagetwin linux conform --record} writes them.
+ */
 public final class Recordings {
     private static final List<String> FILES = List.of("linux-6.12.tsv", "linux-7.3.tsv");
 

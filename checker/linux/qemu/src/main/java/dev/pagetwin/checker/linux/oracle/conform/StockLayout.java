@@ -11,7 +11,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds the {@link Layout} of a kernel that pagetwin has not built, as {@code stock-layout.txt} describes. */
+/**
+ * Finds the {@link Layout} of a kernel that pagetwin has not built: the addresses and structure offsets that our QEMU
+ * plugin needs to read its memory. They come from the kernel's BTF and symbols. Each line of {@code stock-layout.txt}
+ * says where to look for one value, as in {@code TASK_MM offsetof task_struct mm}.
+ */
 public final class StockLayout {
     private StockLayout() {}
 
@@ -56,7 +60,10 @@ public final class StockLayout {
         return bit == null ? null : Long.valueOf(1L << bit);
     }
 
-    /** The last symbol of a name counts: hibernation has an {@code mte_pages} too, and is linked before swap's. */
+    /**
+     * The address of a symbol, or null. Of several with one name, the last counts: hibernation has an {@code mte_pages}
+     * too, and is linked before the swap code's.
+     */
     private static @Nullable Long address(String kallsyms, String symbol) {
         int name = kallsyms.lastIndexOf(" " + symbol + "\n");
         if (name < 0) {

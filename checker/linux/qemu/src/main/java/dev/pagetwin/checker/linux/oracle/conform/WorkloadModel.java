@@ -38,19 +38,30 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The model's side of a workload: the specification, and with contpte also the reference implementation, which decides
- * what is folded.
+ * The model's side of a {@link Conformance} search: it finds all states in which a system call may end.
+ *
+ * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it. {@link #after}
+ * follows every path through that plan. On the way it collects <i>arrows</i>, the transitions of the model's state
+ * diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that Linux must have taken it
+ * too.
+ *
+ * <p>The specification does not say when PTEs form a contpte block. So in a workload with contpte, the reference
+ * implementation runs alongside, and decides that.
  */
 final class WorkloadModel {
-    /** @param implementation null without contpte */
+    /**
+     * A state of the model.
+     *
+     * @param implementation the state of the reference implementation; null without contpte
+     */
     record State(Machine machine, @Nullable Snapshot implementation) {}
 
     /**
-     * How a call may end.
+     * The ways in which a call may end.
      *
-     * @param arrows for each state, the arrows that all ways to it have taken
-     * @param lacking what the model lacks for the other ways
-     * @param limits the limits that any way has met
+     * @param arrows each end state, with the arrows that are sure for it
+     * @param lacking the features that the model lacks, and that other paths would have needed
+     * @param limits the known differences from Linux that any path has run into
      */
     record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<PlanLimit> limits) {
         /** The arrows that the call has taken, whichever of these states it has ended in. */
@@ -62,7 +73,7 @@ final class WorkloadModel {
         }
     }
 
-    /** A state within a call. */
+    /** A point within a call: a state, and the rest of the plan. */
     private record Point(State state, Plan rest) {}
 
     private final KernelWorkload workload;
@@ -92,6 +103,7 @@ final class WorkloadModel {
         return boot;
     }
 
+    /** Makes a call in each of some states. */
     Ends after(Set<State> states, Call call) {
         Ends ends = new Ends(new LinkedHashMap<>(), new TreeSet<>(), EnumSet.noneOf(PlanLimit.class));
         Map<Point, Set<Sighting>> reached = new HashMap<>();
@@ -102,12 +114,18 @@ final class WorkloadModel {
         return ends;
     }
 
+    /**
+     * Follows every path from a point to the end of the call, depth first, and adds the results to {@code ends}.
+     * {@code arrows} are those of the path so far, and {@code reached} has the sure arrows of each point that was
+     * visited.
+     */
     private void follow(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Ends ends) {
         Set<Sighting> sure = arrows;
-        // The usual policy hardly branches, so remembering its states would cost more than it saves.
+        // The usual policy hardly branches, so remembering its points would cost more than it saves.
         if (workload.everyPolicy()) {
             Set<Sighting> known = reached.get(point);
             if (known != null && arrows.containsAll(known)) {
+                // This path casts doubt on no arrow, so a second visit would change nothing.
                 return;
             }
             sure = known == null ? arrows : common(known, arrows);
@@ -115,31 +133,35 @@ final class WorkloadModel {
         }
         State state = point.state();
         for (PlanMove move : point.rest().next(state.machine(), choices)) {
-            for (Remark remark : move.remarks()) {
-                PlanLimit limit = remark.limit();
-                if (limit != null) {
-                    ends.limits().add(limit);
-                }
-            }
+            addLimits(move, ends);
             Op op = move.op();
             if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
                 ends.lacking().add("large shmem folios");
             } else if (op != null) {
                 State after = step(state, op);
-                follow(
-                        new Point(after, move.rest()),
-                        workload.recorded() ? withArrows(sure, state, op, after) : sure,
-                        reached,
-                        ends);
+                Set<Sighting> arrowsAfter = workload.recorded() ? withArrows(sure, state, op, after) : sure;
+                follow(new Point(after, move.rest()), arrowsAfter, reached, ends);
             } else if (move.leavesModel()) {
+                // The last remark says what the model lacks.
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
-                // A call that is left half done must not pass for one that has changed nothing.
+                // The call is complete. One that is stuck half-way is no result, or it could pass for one without
+                // effect.
                 ends.arrows().merge(state, sure, WorkloadModel::common);
             }
         }
     }
 
+    private static void addLimits(PlanMove move, Ends ends) {
+        for (Remark remark : move.remarks()) {
+            PlanLimit limit = remark.limit();
+            if (limit != null) {
+                ends.limits().add(limit);
+            }
+        }
+    }
+
+    /** Applies an operation to the specification, and to the reference implementation if that runs too. */
     private State step(State state, Op op) {
         Machine after = op.step(state.machine()).machine();
         if (!restoreImplementation(state)) {
@@ -149,7 +171,7 @@ final class WorkloadModel {
         return new State(reference.adopted(after), kernel.snapshot());
     }
 
-    /** Returns false if the state has no implementation. */
+    /** Puts the reference implementation into a state. Returns false if it does not run in this workload. */
     private boolean restoreImplementation(State state) {
         Snapshot snapshot = state.implementation();
         if (snapshot != null) {
@@ -158,6 +180,10 @@ final class WorkloadModel {
         return snapshot != null;
     }
 
+    /**
+     * Adds the arrows of one operation to the earlier ones. Each is recorded both with and without the operation's
+     * name.
+     */
     private Set<Sighting> withArrows(Set<Sighting> earlier, State before, Op op, State after) {
         Set<Sighting> arrows = new HashSet<>(earlier);
         for (Arrow arrow : projection(before).arrowsTo(projection(after))) {
@@ -167,9 +193,10 @@ final class WorkloadModel {
         return arrows;
     }
 
+    /** Reduces a state to what the state diagrams show. */
     private Projection projection(State state) {
-        Machine m = state.machine();
-        return restoreImplementation(state) ? Projection.of(m, reference.words(m)) : Projection.of(m);
+        Machine machine = state.machine();
+        return restoreImplementation(state) ? Projection.of(machine, reference.words(machine)) : Projection.of(machine);
     }
 
     private static Set<Sighting> common(Set<Sighting> first, Set<Sighting> second) {
@@ -180,19 +207,19 @@ final class WorkloadModel {
 
     /** The pages of {@link KernelWorkload#addresses}. */
     List<AbstractPage> pages(State state) {
-        Machine m = state.machine();
-        boolean folds = restoreImplementation(state);
+        Machine machine = state.machine();
+        boolean hasImplementation = restoreImplementation(state);
         List<AbstractPage> pages = new ArrayList<>();
-        for (MmId mm : m.bounds().mmIds()) {
+        for (MmId mm : machine.bounds().mmIds()) {
             for (int page : comparedPages) {
                 Va va = Va.of(page);
-                Pte.Present pte = m.alive(mm) ? m.mm(mm).present(va) : null;
-                pages.add(AbstractPage.of(m, mm, va)
-                        .with(Flag.CONT, folds && reference.isFolded(mm, va))
+                Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
+                pages.add(AbstractPage.of(machine, mm, va)
+                        .with(Flag.CONT, hasImplementation && reference.isFolded(mm, va))
                         .with(Flag.DIRTY_PTE, pte != null && pte.dirty())
                         .with(
                                 Flag.DIRTY_FOLIO,
-                                pte != null && m.folio(pte.page()).dirty()));
+                                pte != null && machine.folio(pte.page()).dirty()));
             }
         }
         return pages;

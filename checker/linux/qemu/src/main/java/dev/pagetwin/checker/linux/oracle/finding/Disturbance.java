@@ -11,22 +11,30 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Changes when a program runs and which page frames it gets, as any harmless patch does.
+ * A harmless change to a run: the program starts later, and gets other page frames. Any patch has such effects. So
+ * triage disturbs runs on the base, the kernel without the patch, to see whether a failure depends only on them.
  *
- * @param micros moves a program against the timer tick, and lets reclaim go on longer
+ * @param micros the microseconds that are added to the start of the program and to each wait. That shifts it against
+ *     the timer tick, and lets reclaim run longer.
  * @param pages the number of pages that are allocated and freed before the program
  */
 public record Disturbance(int micros, int pages) {
-    /** Three that lie far apart, for differences that fail no run. */
+    /** Three disturbances that lie far apart, for checking a difference between kernels that is no failure. */
     public static final List<Disturbance> FEW =
             List.of(new Disturbance(300, 3), new Disturbance(1700, 17), new Disturbance(2900, 60));
 
-    /** For failures: these span a timer tick, and a batch of the per-CPU page lists. */
-    public static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, 24)
-            .mapToObj(i -> new Disturbance(170 * i, 3 * i))
+    private static final int SWEEP_STEPS = 24;
+    private static final int MICROS_PER_STEP = 170;
+    private static final int PAGES_PER_STEP = 3;
+
+    /** The disturbances for checking a failure. They span a timer tick, and a batch of the per-CPU page lists. */
+    public static final List<Disturbance> SWEEP = IntStream.rangeClosed(1, SWEEP_STEPS)
+            .mapToObj(step -> new Disturbance(MICROS_PER_STEP * step, PAGES_PER_STEP * step))
             .toList();
 
-    /** The disturbed programs, and the failure at the call where they would have it. */
+    /**
+     * Returns a finding with disturbed programs. Its failure is expected one call later, because of the added sleep.
+     */
     public Finding applyTo(Finding finding) {
         List<Program> earlier = new ArrayList<>(finding.earlier());
         earlier.add(earlier(finding.program().setup()));
@@ -35,7 +43,7 @@ public record Disturbance(int micros, int pages) {
                 earlier, delay(finding.program()), failure.call() == 0 ? failure : failure.at(failure.call() + 1));
     }
 
-    /** The program to run before one with this setup. */
+    /** Returns the program that allocates and frees the pages. It runs before a program with this setup. */
     public Program earlier(Call setup) {
         Program program = Program.parse("setup pages=%1$d; mmap len=%1$d; store len=%1$d data=1".formatted(pages));
         return new Program(

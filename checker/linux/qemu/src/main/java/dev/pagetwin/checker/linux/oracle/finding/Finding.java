@@ -15,7 +15,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A program, and how a kernel failed on it. The failure is a function of the kernel and these programs.
+ * A failure, together with the programs that cause it. Runs are deterministic, so these programs always fail in this
+ * way on the same kernel.
+ *
+ * <p>Triage also uses a finding as a question. It derives a <i>variant</i> with other programs ({@link #with},
+ * {@link #alone}), whose failure is then only expected. It runs the variant ({@link #runOn}), and looks for the failure
+ * in the outcome ({@link #in}). The <i>base</i> is the kernel without the patch, and {@code tested} has the patch.
  *
  * @param earlier the programs that run before it, from the initial state on. Most failures need none.
  */
@@ -29,12 +34,13 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     }
 
     /**
-     * The first regression in a program, or null. The later calls are left out, since they may show a bug of the base.
+     * Runs programs on both kernels, and returns their first regression or null. The calls after it are dropped, since
+     * they may show a bug of the base.
      */
     public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
-        Outcome ours = tested.run(earlier, program, /* profile= */ false);
-        Failure failure = Regression.possible(ours, 1)
-                ? Regression.between(base.run(earlier, program, /* profile= */ false), ours)
+        Outcome patched = tested.run(earlier, program, /* profile= */ false);
+        Failure failure = Regression.possible(patched, 1)
+                ? Regression.between(base.run(earlier, program, /* profile= */ false), patched)
                 : null;
         return failure == null ? null : new Finding(earlier, program, failure).cut();
     }
@@ -48,75 +54,90 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return Signature.of(failure, programs());
     }
 
-    /** This failure, expected of another program. */
+    /** Returns a variant with another last program, and the same expected failure. */
     public Finding with(Program other) {
         return new Finding(earlier, other, failure);
     }
 
-    /** The programs up to one of them, counted from 0. */
+    /** Returns a variant that ends with the program at index {@code last} of {@link #programs}. */
     public Finding through(int last) {
         return new Finding(earlier.subList(0, last), programs().get(last), failure);
     }
 
-    /** This finding with other programs in place of the first ones. */
+    /** Returns a variant whose first programs are replaced by those of {@code start}. This undoes {@link #through}. */
     public Finding startingWith(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
         Collections.copy(programs, start.programs());
         return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
 
-    /** This finding without the calls after the failure. They cannot have caused it, unless a crash has followed. */
+    /**
+     * Returns this finding without the calls after the failing one, which cannot have caused it. All calls stay if the
+     * failure names no call, or if the kernel has crashed, since any call may have caused that.
+     */
     public Finding cut() {
         return failure.call() == 0 || failure.crashed() ? this : with(ProgramSlice.through(program, failure.call()));
     }
 
-    /** The crash that follows this wrong value, if a kernel has it and its base has only the value. Else null. */
+    /**
+     * Handles a wrong value that is followed by a crash. If the base has the wrong value but no crash, the crash alone
+     * is new, and this returns a finding for it. Otherwise returns null.
+     */
     public @Nullable Finding crashOnlyOn(Runner tested, Runner base) {
-        boolean followed = failure.crashed() && !failure.source().inKernel();
-        Finding same = followed ? in(base.run(earlier, program, /* profile= */ false)) : null;
-        if (same == null || same.failure.crashed()) {
+        boolean isFollowedByCrash = failure.crashed() && !failure.source().inKernel();
+        if (!isFollowedByCrash) {
             return null;
         }
+        Finding onBase = in(base.run(earlier, program, /* profile= */ false));
+        if (onBase == null || onBase.failure.crashed()) {
+            return null;
+        }
+        // The outcome lists the wrong value first, and the crash second.
         List<Failure> failures =
                 tested.run(earlier, program, /* profile= */ false).failures();
         return failures.size() < 2 ? null : new Finding(earlier, program, failures.get(1));
     }
 
-    /** This failure, expected without the earlier programs. */
+    /** Returns a variant without the earlier programs. */
     public Finding alone() {
         return new Finding(program, failure);
     }
 
     /**
-     * The leak readings that a run of a variant needs. A crash that a kernel reports during the calls needs none, which
-     * is far cheaper.
+     * Returns how many leak readings the runs of this finding's variants need. A crash that names no call may come only
+     * in the leak check. If a trial run shows it without that check, the answer is 0, which is far cheaper.
      */
     public int readingsOn(Runner runner) {
-        return failure.source().inKernel() && failure.call() == 0 && in(runOn(runner, 0)) != null
-                ? 0
-                : Runner.FEW_LEAK_READINGS;
+        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && in(runOn(runner, 0)) != null;
+        return crashesWithoutLeakCheck ? 0 : Runner.FEW_LEAK_READINGS;
+    }
+
+    /** Whether the failure is a crash or a broken TLB rule that is tied to no call. */
+    private boolean isCrashWithoutCall() {
+        return failure.source().inKernel() && failure.call() == 0;
     }
 
     /**
-     * Runs the programs on a kernel. A leak must grow {@code leakReadings} times; with 0, nothing after the calls is
-     * checked.
+     * Runs the programs on a kernel.
+     *
+     * @param leakReadings in how many readings a counter must grow to count as a leak; 0 skips the leak check
      */
     public Outcome runOn(Runner runner, int leakReadings) {
-        // Only what shows after the calls needs the kernel to settle.
+        // A failure at a call shows without the leak check.
         return failure.call() == 0 && leakReadings > 0
                 ? runner.check(earlier, program, leakReadings)
                 : runner.run(earlier, program, /* profile= */ false);
     }
 
     /**
-     * The instructions that the last program runs. A crash that comes after it adds the deferred work, and the read
-     * that crashes.
+     * Returns the kernel instructions that the last program runs. If the crash comes only after the program, this
+     * includes the kernel's deferred work, and the read of the leak counter's file that crashes.
      */
     public BitSet coverageOn(Runner runner) {
         BitSet executed = new BitSet();
         Outcome outcome = runOn(runner, 0);
         outcome.trace().addCoverageTo(executed);
-        if (failure.source().inKernel() && failure.call() == 0 && !outcome.crashed()) {
+        if (isCrashWithoutCall() && !outcome.crashed()) {
             Trace settling = runner.vm().settle();
             settling.addCoverageTo(executed);
             String file = failure.counterFile();
@@ -138,21 +159,29 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return executed;
     }
 
-    /** This failure as an outcome of these programs has it, or null. */
+    /**
+     * Looks for the expected failure in an outcome of these programs. Returns a finding with the failure as that
+     * outcome has it, perhaps at another call, or null if it has no such failure.
+     */
     public @Nullable Finding in(Outcome outcome) {
-        if (outcome.program().equals(program) && Regression.shownBy(outcome, failure)) {
+        if (!outcome.program().equals(program)) {
+            // An earlier program has crashed the kernel.
+            return null;
+        }
+        if (Regression.shownBy(outcome, failure)) {
             return this;
         }
-        return outcome.allFailures().stream()
-                .filter(other -> other.sameAs(failure) && outcome.program().equals(program))
-                .findFirst()
-                .map(same -> new Finding(earlier, program, same))
-                .orElse(null);
+        for (Failure found : outcome.allFailures()) {
+            if (found.sameAs(failure)) {
+                return new Finding(earlier, program, found);
+            }
+        }
+        return null;
     }
 
     /**
-     * Whether a kernel runs the program to its end, with the results that the failing kernel has before the failure. A
-     * kernel that refuses the calls does not get to the bug, and so has not fixed it.
+     * Whether a kernel has really fixed this failure. It must run the program to its end, and up to the failure its
+     * calls must have the same results as on the failing kernel. A kernel that refuses the calls never gets to the bug.
      */
     public boolean completesAlikeOn(Runner fixed, Runner failing) {
         Outcome after = fixed.run(earlier, program, /* profile= */ false);
@@ -170,23 +199,28 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return after.completed() && (failure.call() > 0 || checksLeaksAlike(fixed, failing));
     }
 
-    /** A counter that cannot be read does not drift, and so looks like a leak that is gone. */
+    /**
+     * Whether the fixed kernel's leak check has no errors beyond the failing kernel's. A counter that cannot be read
+     * does not drift, which would look like a leak that is gone.
+     */
     private boolean checksLeaksAlike(Runner fixed, Runner failing) {
-        List<ExecutorError> usual = new ArrayList<>(failing.vm().bootTrace().errors());
+        List<ExecutorError> errorsOfFailing = new ArrayList<>(failing.vm().bootTrace().errors());
         runOn(failing, Runner.FEW_LEAK_READINGS);
         runOn(fixed, Runner.FEW_LEAK_READINGS);
-        usual.addAll(failing.errorsBetweenPrograms());
-        return usual.containsAll(fixed.errorsBetweenPrograms());
+        errorsOfFailing.addAll(failing.errorsBetweenPrograms());
+        return errorsOfFailing.containsAll(fixed.errorsBetweenPrograms());
     }
 
-    /** This failure as a kernel shows it on exactly these programs, or null. */
+    /**
+     * Runs the programs with the full leak check. Returns the failure as this kernel shows it, or null if it does not.
+     */
     public @Nullable Finding repeatedOn(Runner runner) {
         return in(runOn(runner, Runner.LEAK_READINGS));
     }
 
     /**
-     * Whether a kernel has the same failure at the same call. It must leak at least as much: a smaller leak hides
-     * nothing.
+     * Whether a kernel has the same failure at the same call, and at least as badly: it must leak as much, and crash if
+     * this failure has a crash.
      */
     public boolean failsAlikeOn(Runner runner) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);

@@ -9,11 +9,13 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides whether a difference between two kernels is noise. Failures, regressions, behaviour changes, costs, outcomes
- * of races and results of the user's tests are all decided here.
+ * Decides whether a difference between a patched kernel and its base, the kernel without the patch, is real or noise.
+ * Failures, regressions, behaviour changes, costs, outcomes of races and results of the user's tests are all decided
+ * here.
  *
- * <p>Any patch moves timer ticks, race windows and page frames. So the test is run again in variants that move them
- * too. A difference is the patch's only if the base shows it in no variant, and the patched kernel in enough of them.
+ * <p>Any patch shifts timer ticks, race windows and page frames. So the test is run again in <i>variants</i> that shift
+ * them too. The patch is the cause of a difference only if the base shows it in no variant, and the patched kernel
+ * shows it in enough of them.
  */
 public final class Noise {
     private Noise() {}
@@ -57,18 +59,19 @@ public final class Noise {
     }
 
     /**
-     * Tries the variants on the base, and then on the patched kernel. It runs no more of them than the decision needs.
+     * Tries the variants on the base, and then on the patched kernel. Runs no more of them than the decision needs.
      *
-     * @param variants consumed one at a time, so the stream may end by what the runs have cost
+     * @param variants consumed one at a time, so the stream may end once the runs have used up a budget
      * @param repeats in how many variants the patched kernel must show the difference
      */
     public static <V extends Object> Decision<V> decide(
             Stream<V> variants, Function<V, Sighting> onBase, Predicate<V> onPatched, int repeats, Stop stop) {
         List<V> tried = new ArrayList<>();
+        // The stream is lazy, so this stops at the first variant in which the difference is not absent from the base.
         Sighting sighting = variants.map(variant -> {
-                    tried.add(variant);
-                    return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
-                })
+            tried.add(variant);
+            return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
+        })
                 .filter(answer -> answer != Sighting.ABSENT)
                 .findFirst()
                 .orElse(Sighting.ABSENT);
@@ -84,6 +87,9 @@ public final class Noise {
         return decide(variants, onBase, variant -> true, 0, stop);
     }
 
+    /**
+     * Runs variants on the patched kernel until enough of them have shown the difference, or too few are left for that.
+     */
     private static <V extends Object> Cause repeat(List<V> variants, Predicate<V> onPatched, int repeats, Stop stop) {
         int missing = repeats;
         for (int next = 0; missing > 0 && missing <= variants.size() - next; next++) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
-/** The part of a program that can have affected some pages, as far as its addresses tell. */
+/** Cuts a program down to the calls that can have affected a failure. */
 public final class ProgramSlice {
     private ProgramSlice() {}
 
@@ -25,7 +25,9 @@ public final class ProgramSlice {
     }
 
     /**
-     * The program without the steps that touch neither these pages, in any process, nor pages that were moved there.
+     * Returns the program without the steps that cannot have affected some pages. A step stays if it has no address, or
+     * if it touches these pages in any process. The steps are visited from last to first, so that a page that a call
+     * has moved there is followed back to its earlier address.
      */
     public static Program of(Program program, Range pages) {
         BitSet relevant = new BitSet();
@@ -36,8 +38,9 @@ public final class ProgramSlice {
             boolean touches = false;
             for (Call call : steps.get(i).calls()) {
                 if (call.type().takes(Arg.TO)) {
+                    // This call moves pages. Where the destination is relevant, so is the source.
                     relevant.get(call.get(Arg.TO), call.destination().end()).stream()
-                            .forEach(at -> relevant.set(call.va() + at));
+                            .forEach(offset -> relevant.set(call.va() + offset));
                 }
                 touches |= !call.type().takes(Arg.VA)
                         || !relevant.get(call.va(), call.range().end()).isEmpty();

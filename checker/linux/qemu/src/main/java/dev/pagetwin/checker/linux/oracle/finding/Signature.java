@@ -13,11 +13,13 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Identifies a bug across runs: the title of the failure, and the prerequisites that its shrunk program could not do
- * without. It is written as {@code lost data with fork, madvise.free}.
+ * Identifies a bug across runs. A signature is the title of a failure and its <i>prerequisites</i>: the unusual calls
+ * and settings that its shrunk program needs. It is written as {@code lost data with fork, madvise.free}. A baseline is
+ * a list of signatures.
  *
- * <p>One bug shrinks to different programs, so a signature also covers failures with further prerequisites. A crash is
- * known by its title alone, which names a function and does not tell how to cause it.
+ * <p>One bug can shrink to different programs, so a signature also {@linkplain #covers covers} failures with further
+ * prerequisites. A crash has no prerequisites: its title names a function, which suffices, and does not tell how to
+ * cause it.
  */
 public record Signature(String title, SortedSet<String> prerequisites) {
     private static final String WITH = " with ";
@@ -27,6 +29,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return new Signature(failure.title(), new TreeSet<>());
     }
 
+    /** The signature of a failure of these programs. */
     public static Signature of(Failure failure, List<Program> programs) {
         SortedSet<String> prerequisites = new TreeSet<>();
         if (!failure.source().inKernel()) {
@@ -35,6 +38,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return new Signature(failure.title(), prerequisites);
     }
 
+    /** The prerequisites in a program's setup and calls. */
     public static SortedSet<String> prerequisites(Program program) {
         SortedSet<String> prerequisites = new TreeSet<>(prerequisites(program.setup()));
         program.calls().forEach(call -> prerequisites.addAll(prerequisites(call)));
@@ -46,12 +50,14 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return text.replace(WITH, ", ");
     }
 
+    /** Parses what {@link #toString} writes. */
     public static Signature parse(String text) {
         String[] parts = text.split(WITH, 2);
         return new Signature(
                 parts[0], new TreeSet<>(parts.length < 2 ? List.<String>of() : List.of(parts[1].split(", "))));
     }
 
+    /** The prerequisites in one call: its name unless it is an ordinary call, and its unusual arguments. */
     public static List<String> prerequisites(Call call) {
         List<String> prerequisites = new ArrayList<>();
         CallRow row = CallTable.row(call.type());
@@ -63,8 +69,11 @@ public record Signature(String title, SortedSet<String> prerequisites) {
                 switch (arg) {
                     case ORDER -> prerequisites.add("large-folios");
                     case MAP -> prerequisites.add(call.is(arg, "droppable") ? "droppable" : "file");
-                    case MTE ->
-                        prerequisites.addAll(call.type() == CallType.MPROTECT ? List.of("late-mte") : List.of());
+                    case MTE -> {
+                        if (call.type() == CallType.MPROTECT) {
+                            prerequisites.add("late-mte");
+                        }
+                    }
                     case PROT, FILE, IO -> prerequisites.add(arg.text() + "=" + arg.text(call.get(arg)));
                     case UNCHECKED,
                             HANDLER,
@@ -92,6 +101,7 @@ public record Signature(String title, SortedSet<String> prerequisites) {
         return prerequisites;
     }
 
+    /** Whether another signature has the same title, and at least these prerequisites. */
     public boolean covers(Signature other) {
         // The title of a crash may itself contain " with ", and then parses as a shorter title with prerequisites.
         return toString().equals(other.title)

@@ -17,25 +17,43 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The window of a race and the number of an allocation move from build to build. This looks for them again. */
+/**
+ * Varies the timing of a failing program, to find its failure again on another build of the kernel.
+ *
+ * <p>Three arguments of a call depend on the exact build: {@code delay} and {@code resume}, which place the thread
+ * switches of a race or a signal and count instructions, and {@code fail-nth}, which makes the call's n-th allocation
+ * fail. Any patch can shift the window of a race or add an allocation, so that the recorded values miss. A
+ * <i>variant</i> is the same finding with other values.
+ *
+ * <p>Budgets are in the unit of {@link Runner#cost()}. The streams of variants are lazy: they end once their consumer
+ * has spent the budget on running them.
+ */
 public final class Timing {
     /** The number of delays that are spread evenly over a call. */
-    private static final int GRID = 200;
-
-    /** The number of delays on each side of the recorded one. Their distances grow with the square. */
-    private static final int NEAR = 16;
+    private static final int EVEN_DELAYS = 200;
 
     /**
-     * The work on one kind of variant, in calls. It covers the races of a shrunk program, and only the last few of a
+     * The number of delays that are tried on each side of the recorded one. The i-th lies {@code NEAR_STEP * i * i}
+     * away.
+     */
+    private static final int NEAR_DELAYS = 16;
+
+    private static final int NEAR_STEP = 4;
+
+    /**
+     * The usual budget for one kind of variant. That covers all races of a shrunk program, but only the last few of a
      * long one.
      */
     public static final int BUDGET = 30_000;
 
-    /** How far all calls are moved together: in allocations, and in steps of instructions. */
-    private static final int MAX_COMMON_ALLOCATIONS = 3;
+    /** The largest shift of every fail-nth together, in allocations. */
+    private static final int MAX_ALLOCATION_SHIFT = 3;
 
-    private static final int MAX_COMMON_DELAY = 6000;
-    private static final int COMMON_STEP = 200;
+    /** The largest shift of every delay together, in instructions. */
+    private static final int MAX_DELAY_SHIFT = 6000;
+
+    /** The distance between two such shifts, in instructions. */
+    private static final int DELAY_SHIFT_STEP = 200;
 
     private Timing() {}
 
@@ -49,8 +67,8 @@ public final class Timing {
     public record Replay(Outcome exact, List<Finding> failures, int variants) {}
 
     /**
-     * Runs the programs of a finding from another build, with every oracle, and then other timings until one has the
-     * recorded failure. Every other failure on the way counts too.
+     * Replays a finding that was recorded on another build. Runs its programs with every oracle, and then tries other
+     * timings until one shows the recorded failure. Any other failure on the way is returned too.
      */
     public static Replay replay(Runner runner, Finding finding) {
         return replay(runner, finding, Code.NONE);
@@ -61,25 +79,30 @@ public final class Timing {
         List<Finding> found = new ArrayList<>();
         for (int i = 0; i < finding.earlier().size(); i++) {
             Finding part = finding.through(i);
-            collect(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
+            collectNewFailures(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
         }
         Outcome exact = runner.check(finding.earlier(), finding.program(), Runner.LEAK_READINGS);
         boolean reachesCode =
                 wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
         long variants = 0;
-        if (!collect(finding, exact, found) && !exact.crashed() && reachesCode) {
+        if (!collectNewFailures(finding, exact, found) && !exact.crashed() && reachesCode) {
+            // Run variants until one shows the recorded failure, and count those before it.
             long misses = variants(runner, finding, BUDGET)
-                    .takeWhile(variant -> !collect(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
+                    .takeWhile(variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
                     .count();
             variants = contains(found, finding.failure()) ? misses + 1 : misses;
         }
+        // The recorded failure comes first, since false sorts before true.
         found.sort(Comparator.comparing(other -> !other.failure().sameAs(finding.failure())));
         return new Replay(exact, found, (int) variants);
     }
 
-    /** Adds the failures that have a new title. Returns whether the recorded one has been found. */
-    private static boolean collect(Finding run, Outcome outcome, List<Finding> found) {
-        // An earlier program may have crashed the kernel.
+    /**
+     * Adds an outcome's failures to {@code found}, unless their titles are there already. Returns whether {@code found}
+     * now has the failure that {@code run} expects.
+     */
+    private static boolean collectNewFailures(Finding run, Outcome outcome, List<Finding> found) {
+        // The outcome is that of an earlier program if that one has crashed the kernel.
         List<Program> earlier = run.earlier().subList(0, run.programs().lastIndexOf(outcome.program()));
         for (Failure failure : outcome.failures()) {
             if (!contains(found, failure)) {
@@ -120,8 +143,9 @@ public final class Timing {
     }
 
     /**
-     * The variants with another fail-nth or delay: in one call at a time from the last, and then in all together. The
-     * stream is lazy, and ends when its consumer has spent the budget, in calls, for each of the two on this runner.
+     * Returns the variants with another fail-nth or delay. First, one call at a time is changed, from the last call
+     * backwards. Then all calls are shifted together. Each of the two phases has {@code budget} to spend on this
+     * runner.
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long limit = runner.cost() + budget;
@@ -130,16 +154,16 @@ public final class Timing {
             Finding part = finding.through(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
-                groups.add(() -> ofOneCall(runner, part, index, limit).map(finding::startingWith));
+                groups.add(() -> withOneCallRetimed(runner, part, index, limit).map(finding::startingWith));
             }
         }
-        groups.add(() -> together(finding).takeWhile(variant -> runner.cost() < limit + budget));
+        groups.add(() -> withAllCallsShifted(finding).takeWhile(variant -> runner.cost() < limit + budget));
         return groups.stream().flatMap(Supplier::get);
     }
 
     /**
-     * The few variants that follow a small shift in the last program: the next fail-nth on either side, and the next
-     * moment on either side of a delay at which the call drops a lock on this kernel.
+     * Returns the few variants that make up for a small shift in the last program. A fail-nth goes up and down by one.
+     * A delay moves to the previous and the next moment at which the call drops a lock on this kernel.
      */
     public static List<Finding> nearest(Runner runner, Finding finding) {
         List<Finding> variants = new ArrayList<>();
@@ -147,7 +171,7 @@ public final class Timing {
             Call call = finding.program().calls().get(index);
             if (call.has(Arg.FAIL_NTH)) {
                 int[] allocations = IntStream.rangeClosed(1, Arg.FAIL_NTH.max()).toArray();
-                withEach(finding, index, Arg.FAIL_NTH, neighbours(call.get(Arg.FAIL_NTH), allocations))
+                withEachValue(finding, index, Arg.FAIL_NTH, neighbours(call.get(Arg.FAIL_NTH), allocations))
                         .forEach(variants::add);
             }
             if (call.has(Arg.DELAY) && call.type() != CallType.SLEEP) {
@@ -155,20 +179,22 @@ public final class Timing {
                         .mapToInt(Trace.Point::delay)
                         .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max())
                         .toArray();
-                withEach(finding, index, Arg.DELAY, neighbours(call.get(Arg.DELAY), points))
+                withEachValue(finding, index, Arg.DELAY, neighbours(call.get(Arg.DELAY), points))
                         .forEach(variants::add);
             }
         }
         return variants;
     }
 
+    /** Of some values, the nearest below and the nearest above the recorded one. */
     private static IntStream neighbours(int recorded, int[] values) {
         return IntStream.concat(
                 IntStream.of(values).filter(value -> value < recorded).max().stream(),
                 IntStream.of(values).filter(value -> value > recorded).min().stream());
     }
 
-    private static Stream<Finding> ofOneCall(Runner runner, Finding finding, int index, long costLimit) {
+    /** The variants that change only the call at {@code index}, until the runner's cost reaches a limit. */
+    private static Stream<Finding> withOneCallRetimed(Runner runner, Finding finding, int index, long costLimit) {
         if (runner.cost() >= costLimit) {
             return Stream.empty();
         }
@@ -177,23 +203,23 @@ public final class Timing {
     }
 
     /**
-     * A patch on a common path moves every call. So all delays move by the same time, and all fail-nth by the same
-     * number.
+     * The variants in which all delays shift by the same time, and all fail-nth by the same number, the smallest shifts
+     * first. A patch on a common path has that effect.
      */
-    private static Stream<Finding> together(Finding finding) {
+    private static Stream<Finding> withAllCallsShifted(Finding finding) {
         List<Call> calls = finding.program().calls();
         if (calls.stream().filter(Timing::isTimed).count() < 2) {
             return Stream.empty();
         }
-        int maxAllocations = finding.program().uses(Arg.FAIL_NTH) ? MAX_COMMON_ALLOCATIONS : 0;
-        int maxSteps = finding.program().uses(Arg.DELAY) ? MAX_COMMON_DELAY / COMMON_STEP : 0;
+        int maxAllocations = finding.program().uses(Arg.FAIL_NTH) ? MAX_ALLOCATION_SHIFT : 0;
+        int maxSteps = finding.program().uses(Arg.DELAY) ? MAX_DELAY_SHIFT / DELAY_SHIFT_STEP : 0;
         List<Finding> variants = new ArrayList<>();
         for (int steps : outwards(maxSteps).toArray()) {
             for (int allocations : outwards(maxAllocations).toArray()) {
                 variants.add(finding.with(finding.program()
                         .map(call -> shifted(call, Arg.FAIL_NTH, allocations))
-                        .map(call -> shifted(call, Arg.DELAY, steps * COMMON_STEP))
-                        .map(call -> shifted(call, Arg.RESUME, steps * COMMON_STEP))));
+                        .map(call -> shifted(call, Arg.DELAY, steps * DELAY_SHIFT_STEP))
+                        .map(call -> shifted(call, Arg.RESUME, steps * DELAY_SHIFT_STEP))));
             }
         }
         return variants.stream();
@@ -204,6 +230,7 @@ public final class Timing {
         return IntStream.rangeClosed(1, 2 * max + 1).map(i -> i % 2 == 0 ? i / 2 : -(i / 2));
     }
 
+    /** Adds to an argument within its bounds, if the call has that argument. */
     private static Call shifted(Call call, Arg arg, int by) {
         return call.has(arg) ? call.with(arg, Math.max(1, Math.min(arg.max(), call.get(arg) + by))) : call;
     }
@@ -218,38 +245,39 @@ public final class Timing {
                 .map(finding::startingWith);
     }
 
-    /** The variants in which each allocation fails that one call makes on this kernel. */
+    /** The variants in which each allocation of the call at {@code index} fails in turn; none if it has no fail-nth. */
     private static Stream<Finding> allocations(Runner runner, Finding finding, int index) {
         int last = finding.program().calls().get(index).get(Arg.FAIL_NTH);
-        while (last > 0 && last < Arg.FAIL_NTH.max() && injects(runner, finding, index, last)) {
+        // Double the number until it exceeds the allocations that the call makes on this kernel.
+        while (last > 0 && last < Arg.FAIL_NTH.max() && reachesAllocation(runner, finding, index, last)) {
             last = Math.min(2 * last, Arg.FAIL_NTH.max());
         }
-        return withEach(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
+        return withEachValue(finding, index, Arg.FAIL_NTH, IntStream.rangeClosed(1, last));
     }
 
-    private static boolean injects(Runner runner, Finding finding, int index, int nth) {
+    /** Whether the call at {@code index} makes at least {@code nth} allocations, so that a failure is injected. */
+    private static boolean reachesAllocation(Runner runner, Finding finding, int index, int nth) {
         Program program = finding.program().with(index, call -> call.with(Arg.FAIL_NTH, nth));
         Trace.Completion done = runner.run(finding.earlier(), program, /* profile= */ false)
                 .trace()
                 .completion(index + 1);
-        // A call that has crashed the kernel has not said.
+        // A call that crashes the kernel reports nothing. Assume that it got that far.
         return done == null || done.injected();
     }
 
     /**
-     * The variants of one delay: around its recorded value, at each moment at which the undisturbed call drops a lock,
-     * and evenly over the call.
+     * The variants with another delay in the call at {@code index}: around the recorded value, at each moment at which
+     * the undisturbed call drops a lock, and evenly over the call. For a call that has only a {@code resume}, the
+     * values around that.
      */
     private static Stream<Finding> delays(Runner runner, Finding finding, int index) {
         Call call = finding.program().calls().get(index);
         if (!call.has(Arg.RACE) && !call.has(Arg.KILL)) {
-            return call.has(Arg.RESUME)
-                    ? withEach(
-                            finding,
-                            index,
-                            Arg.RESUME,
-                            around(call.get(Arg.RESUME)).filter(time -> time > 0 && time <= Arg.RESUME.max()))
-                    : Stream.empty();
+            if (!call.has(Arg.RESUME)) {
+                return Stream.empty();
+            }
+            IntStream times = timesAround(call.get(Arg.RESUME)).filter(time -> time > 0 && time <= Arg.RESUME.max());
+            return withEachValue(finding, index, Arg.RESUME, times);
         }
         if (call.type() == CallType.SLEEP) {
             return Stream.empty();
@@ -258,13 +286,13 @@ public final class Timing {
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
         long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
-        IntStream delays = Stream.of(
-                        around(recorded),
-                        trace.points(index + 1).stream().mapToInt(Trace.Point::delay),
-                        IntStream.range(0, GRID).map(i -> (int) (Math.min(Arg.DELAY.max(), duration) * i / GRID)))
+        long span = Math.min(Arg.DELAY.max(), duration);
+        IntStream atLockDrops = trace.points(index + 1).stream().mapToInt(Trace.Point::delay);
+        IntStream evenlySpread = IntStream.range(0, EVEN_DELAYS).map(i -> (int) (span * i / EVEN_DELAYS));
+        IntStream delays = Stream.of(timesAround(recorded), atLockDrops, evenlySpread)
                 .flatMapToInt(Function.identity())
                 .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max());
-        return withEach(finding, index, Arg.DELAY, delays.distinct());
+        return withEachValue(finding, index, Arg.DELAY, delays.distinct());
     }
 
     /** Records the timing of a run in which nothing disturbs one call. */
@@ -275,11 +303,12 @@ public final class Timing {
                 .trace();
     }
 
-    private static IntStream around(int time) {
-        return IntStream.rangeClosed(1, NEAR).flatMap(i -> IntStream.of(time + 4 * i * i, time - 4 * i * i));
+    private static IntStream timesAround(int time) {
+        return IntStream.rangeClosed(1, NEAR_DELAYS).map(i -> NEAR_STEP * i * i).flatMap(distance -> IntStream.of(time + distance, time - distance));
     }
 
-    private static Stream<Finding> withEach(Finding finding, int index, Arg arg, IntStream values) {
+    /** One variant for each value of an argument of the call at {@code index}. */
+    private static Stream<Finding> withEachValue(Finding finding, int index, Arg arg, IntStream values) {
         return values.mapToObj(value -> finding.with(finding.program().with(index, call -> call.with(arg, value))));
     }
 }

@@ -40,7 +40,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes a program as one C file that runs without pagetwin: the executor's own code, and tables in place of the host.
+ * Writes the <i>long</i> C reproducer of a failure: one C file that runs as init of a VM, without pagetwin. It works
+ * for any program, unlike the short reproducers of the package {@code repro}.
+ *
+ * <p>The file is the source of the executor, our program in the guest that makes the calls, plus generated tables. The
+ * tables replace what the host normally does: they list the calls, the values to check and the leak counters to watch.
+ *
+ * <p>Such a program cannot see every failure, since it has no view of page tables or TLBs. A <i>blind spot</i> is a
+ * clause that says why it may miss one. The reproducer then reports SKIP instead of a pass.
  */
 public final class CReproducer {
 
@@ -48,9 +55,16 @@ public final class CReproducer {
     /** The start of the only console report, besides warnings and oopses, that is sure to taint the kernel. */
     private static final String BAD_PAGE = "BUG: Bad page";
 
-    private static final String PAGE_TABLES = "user space cannot see page tables: use pagetwin linux replay";
+    /** The blind spot for failures in page tables. */
+    private static final String PAGE_TABLES_HIDDEN = "user space cannot see page tables: use pagetwin linux replay";
+
+    /** The memory of each NUMA node in the suggested QEMU command. */
     private static final int NODE_MEGABYTES = 192;
-    private static final int NAME_LENGTH = 60;
+
+    /** The longest name of a test. */
+    private static final int MAX_NAME_LENGTH = 60;
+
+    /** The invariants whose violation a process can see, as a wrong value that it reads. */
     private static final Set<String> READ_PROPERTIES = Invariants.namesWith(Attribute.SHOWS_AS_WRONG_READ);
 
     /**
@@ -74,14 +88,17 @@ public final class CReproducer {
 
     private CReproducer() {}
 
-    /** A reproducer that makes the settings of {@code --set} and looks for the recorded failure. */
+    /**
+     * Returns the reproducer for a failure that was found on a kernel. It applies the user's {@code --set} settings,
+     * and looks for the recorded failure.
+     */
     public static String of(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
         Violation.Mismatch value = failure.mismatch();
         List<ReproducerCheck> checks =
                 value == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), value));
-        String counter = failure.source() == Failure.Source.LEAK ? row(failure.subject(), cex.pageSize()) : "";
+        String counter = failure.source() == Failure.Source.LEAK ? leakCounterRow(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = blindSpot(cex.finding(), cex.pageSize());
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
@@ -127,16 +144,18 @@ public final class CReproducer {
                 hasValue || dies || Regression.isEarlyEnd(failure)
                         ? ""
                         : "the counterexample records no value to check";
-            case PAGE_TABLES -> PAGE_TABLES;
+            case PAGE_TABLES -> PAGE_TABLES_HIDDEN;
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin linux replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin linux replay";
             case LEAK -> blindSpotOfLeak(failure, pageSize);
-            case CRASH ->
-                failure.kind() != Failure.Kind.REPORT && failure.kind() != Failure.Kind.STACK_DUMP
-                                || failure.subject().startsWith(BAD_PAGE)
-                        ? ""
-                        : "this report may not taint the kernel: look for it on the console";
+            case CRASH -> taintsKernel(failure) ? "" : "this report may not taint the kernel: look for it on the console";
         };
+    }
+
+    /** Whether a crash is sure to taint the kernel or to stop it, which is how the reproducer notices one. */
+    private static boolean taintsKernel(Failure crash) {
+        boolean isOnlyLogged = crash.kind() == Failure.Kind.REPORT || crash.kind() == Failure.Kind.STACK_DUMP;
+        return !isOnlyLogged || crash.subject().startsWith(BAD_PAGE);
     }
 
     /** Returns why the reproducer may miss a breach of these properties, or an empty string if its reads show it. */
@@ -145,13 +164,14 @@ public final class CReproducer {
             return "";
         }
         if (broken.stream().anyMatch(property -> property.startsWith("Contpte"))) {
-            return PAGE_TABLES;
+            return PAGE_TABLES_HIDDEN;
         }
         return "the failure is in kernel state that user space may not see";
     }
 
     /**
-     * A reproducer for a kernel with 4K pages and every feature. It causes the steps and checks all reads.
+     * Returns the reproducer for a counterexample of the model. It asks the kernel for the same steps, and checks all
+     * reads. It assumes 4K pages and every feature.
      *
      * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
      */
@@ -167,7 +187,7 @@ public final class CReproducer {
         boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
         String counters = leaks
                 ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
-                        .map(name -> row(name, kernel.pageSize()))
+                        .map(name -> leakCounterRow(name, kernel.pageSize()))
                         .collect(Collectors.joining())
                 : "";
         String blindSpot = leaks ? "" : blindSpot(broken);
@@ -190,40 +210,47 @@ public final class CReproducer {
                 notes);
     }
 
+    /**
+     * Assembles the file: the comment, the protocol's constants, the tables, the executor's headers, and
+     * {@code main()}.
+     */
     private static String source(Test test, List<String> notes) {
-        StringBuilder text = new StringBuilder(LICENSE + comment(test, notes));
+        StringBuilder text = new StringBuilder(LICENSE + headerComment(test, notes));
         for (String line :
                 CSources.EXECUTOR.body(CSources.PROTOCOL_HEADER).lines().toList()) {
             boolean wraps = line.length() > KernelCexText.WIDTH && !line.startsWith("#");
             text.append(wraps ? String.join("\n\t", wrap(line)) : line).append('\n');
         }
-        text.append(file("reproducer.h")).append(tables(test));
+        text.append(executorFile("reproducer.h")).append(tables(test));
         for (String header : CSources.EXECUTOR.withIncludes("program.h")) {
             if (!header.equals(CSources.PROTOCOL_HEADER)) {
-                text.append(file(header));
+                text.append(executorFile(header));
             }
         }
-        return text.append(file("reproducer.c")).toString();
+        return text.append(executorFile("reproducer.c")).toString();
     }
 
-    private static String file(String name) {
+    /** One of the executor's source files, without its licence line. */
+    private static String executorFile(String name) {
         return CSources.EXECUTOR.body(name).replace(LICENSE, "\n");
     }
 
-    /** A {@code struct leak_counter} of reproducer.h, or nothing if there is no such leak counter. */
-    private static String row(String name, int pageSize) {
-        return LeakCounter.named(name, pageSize)
-                .map(counter -> counter.terms().stream()
-                        .map(term ->
-                                "\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n")
-                        .collect(Collectors.joining(
-                                "",
-                                "\t{ \"" + name + (counter.unit().isEmpty() ? "" : " in" + counter.unit()) + "\", {\n",
-                                "\t} },\n")))
-                .orElse("");
+    /** Returns the initializer of a {@code struct leak_counter} of reproducer.h; empty if there is no such counter. */
+    private static String leakCounterRow(String name, int pageSize) {
+        LeakCounter counter = LeakCounter.named(name, pageSize).orElse(null);
+        if (counter == null) {
+            return "";
+        }
+        String label = counter.unit().isEmpty() ? name : name + " in" + counter.unit();
+        StringBuilder text = new StringBuilder("\t{ \"" + label + "\", {\n");
+        for (LeakCounter.Term term : counter.terms()) {
+            text.append("\t\t{ " + term.factor() + ", \"" + term.path() + "\", \"" + term.key() + "\" },\n");
+        }
+        return text.append("\t} },\n").toString();
     }
 
-    private static String comment(Test test, List<String> notes) {
+    /** The comment at the top of the file: the notes, and how to build and run it. */
+    private static String headerComment(Test test, List<String> notes) {
         List<String> paragraphs = new ArrayList<>(notes);
         if (!test.blindSpot().isEmpty()) {
             paragraphs.add("Reports SKIP unless a check fails, because " + test.blindSpot() + ".");
@@ -237,6 +264,7 @@ public final class CReproducer {
         paragraphs.add("With QEMU 10.2 or newer, give -cpu " + new QemuVersion(10, 2).cpu() + " instead.");
         List<String> lines = new ArrayList<>();
         for (String paragraph : paragraphs) {
+            // An asterisk could end the C comment.
             lines.addAll(wrap(Output.oneLine(paragraph).replace('*', '.')));
             lines.add("");
         }
@@ -252,6 +280,8 @@ public final class CReproducer {
                 new ArrayList<>(new VmConfig(VmHost.PLAIN, Path.of("Image"), Path.of("init.cpio"), NODE_MEGABYTES)
                         .forSetup(program.setup())
                         .command());
+        // Start from pagetwin's own QEMU command. Remove the plugin with its argument, put the console on the terminal,
+        // and quote the words for a shell.
         int plugin = qemu.indexOf("-plugin");
         qemu.subList(plugin, plugin + 2).clear();
         qemu.set(qemu.indexOf("-serial") + 1, "stdio");
@@ -275,7 +305,7 @@ public final class CReproducer {
                 || call.type().text().startsWith("direct.");
     }
 
-    /** Wraps a text without breaking a word, which may be part of a command. */
+    /** Wraps a text at 69 columns. A longer word stays whole, since it may be part of a command. */
     private static List<String> wrap(String text) {
         return text.replaceAll("(.{1,69}|\\S+)(?: +|$)", "$1\n").lines().toList();
     }
@@ -320,7 +350,7 @@ public final class CReproducer {
                 \t%s
                 };
                 """.formatted(
-                        name.substring(0, Math.min(name.length(), NAME_LENGTH)),
+                        name.substring(0, Math.min(name.length(), MAX_NAME_LENGTH)),
                         test.pageSize(),
                         test.dies() ? 1 : 0,
                         test.endsEarly() ? 1 : 0,
@@ -333,6 +363,7 @@ public final class CReproducer {
                         String.join("\n\t", wrap(errnoNames())));
     }
 
+    /** The rows of {@code program[]}: the setup, and then each call. */
     private static String programRows(Program program) {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i <= program.calls().size(); i++) {
@@ -340,13 +371,14 @@ public final class CReproducer {
             text.append("\t[" + i + "] = { .type = CALL_" + call.type());
             call.type().args().stream()
                     .filter(call::has)
-                    .forEach(arg -> text.append(", ." + Output.lower(arg) + " = " + constant(arg, call.get(arg))));
+                    .forEach(arg -> text.append(", ." + Output.lower(arg) + " = " + cConstant(arg, call.get(arg))));
             text.append(" },\n");
         }
         return text.toString();
     }
 
-    private static String constant(Arg arg, int value) {
+    /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
+    private static String cConstant(Arg arg, int value) {
         return arg.words().isEmpty() || arg.words().contains("yes")
                 ? Integer.toString(value)
                 : "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
@@ -358,6 +390,7 @@ public final class CReproducer {
                 .collect(Collectors.joining());
     }
 
+    /** The rows of {@code must_succeed[]}: the types of the calls that are neither expected nor allowed to fail. */
     private static String mustSucceedRows(Test test) {
         return test.program().calls().stream()
                 .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())

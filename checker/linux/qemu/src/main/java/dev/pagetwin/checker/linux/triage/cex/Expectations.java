@@ -18,9 +18,12 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * The observations that the specification allows for each access of a translated program. Such a program has no race,
- * userfaultfd or injected failure, so its VMAs decide which accesses fault. Where a page has several possible contents,
- * each granule is checked alone: that is weaker than the oracle, and never stricter.
+ * Predicts what each access of a program may observe, as checks for a {@link CReproducer}. The program is translated
+ * from a counterexample of the model, so no run on a kernel has recorded any values.
+ *
+ * <p>Such a program has no race, userfaultfd or injected failure, so its VMAs alone decide which accesses fault. Where
+ * a page has several possible contents, each granule is checked alone. That may miss a wrong mix of them, but never
+ * raises a false alarm.
  */
 final class Expectations {
     private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
@@ -46,7 +49,8 @@ final class Expectations {
             if (call.type().readsMapped(Content.Field.TAG)) {
                 checks.addAll(reads(memory, index, call, Content.Field.TAG));
             }
-            // A read would rule out the contents that it did not return, and those are not known yet.
+            // The oracle would take a read's values as fact, and rule out the other contents. They are not known here,
+            // so it is not told of reads.
             if (!isRead(call)) {
                 oracle = after(oracle, call, faults);
             }
@@ -71,14 +75,14 @@ final class Expectations {
         return call.type().readsMapped(Content.Field.DATA) || call.type().readsMapped(Content.Field.TAG);
     }
 
+    /** Predicts whether an access faults on one of its pages. A ptrace write needs only a readable VMA. */
     private static Observation.Fault fault(Memory memory, Call call, int page) {
         Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
-        return !call.type().takes(Arg.VA)
-                        || memory.vma(call.mm(), call.va() + page).permits(access)
-                ? Observation.Fault.NONE
-                : Observation.Fault.SIGSEGV;
+        boolean isAllowed = !call.type().takes(Arg.VA) || memory.vma(call.mm(), call.va() + page).permits(access);
+        return isAllowed ? Observation.Fault.NONE : Observation.Fault.SIGSEGV;
     }
 
+    /** Advances the oracle by a call that succeeds, with the predicted faults. */
     private static SyscallOracle after(SyscallOracle oracle, Call call, List<Observation.Fault> faults) {
         List<Observation.Access> pages = faults.stream()
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
@@ -94,10 +98,7 @@ final class Expectations {
     private static List<ReproducerCheck> reads(Memory memory, int index, Call call, Content.Field field) {
         ReproducerCheck.Seen seen = field == Content.Field.TAG ? ReproducerCheck.Seen.TAG : ReproducerCheck.Seen.DATA;
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
-        IntFunction<Set<Content>> visible = page -> field == Content.Field.TAG
-                        && !memory.vma(call.mm(), call.va() + page).has(Vma.Flag.MTE)
-                ? Set.of(Content.ZERO)
-                : memory.contents(call.mm(), call.va() + page);
+        IntFunction<Set<Content>> visible = page -> visibleContents(memory, call, page, field);
         List<ReproducerCheck> checks = new ArrayList<>();
         for (Run<Set<Content>> pages : runs(0, call.len(), visible)) {
             IntFunction<List<Long>> allowed = granule -> pages.value().stream()
@@ -111,6 +112,15 @@ final class Expectations {
             }
         }
         return checks;
+    }
+
+    /** The contents that a read may find in one of its pages. Tags read as 0 in a VMA without MTE. */
+    private static Set<Content> visibleContents(Memory memory, Call call, int page, Content.Field field) {
+        int va = call.va() + page;
+        if (field == Content.Field.TAG && !memory.vma(call.mm(), va).has(Vma.Flag.MTE)) {
+            return Set.of(Content.ZERO);
+        }
+        return memory.contents(call.mm(), va);
     }
 
     /** Splits a range of indices into the longest runs with equal values. */

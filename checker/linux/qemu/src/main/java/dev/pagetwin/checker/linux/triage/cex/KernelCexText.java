@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
 
-/** A kernel counterexample as plain text that fits in a mail. */
+/**
+ * Formats a kernel counterexample as plain text that fits in a mail: a title, the numbered calls, the failure, and a
+ * legend of the calls. A "!" marks the failing call. The calls of a race stand in two columns, one for each thread.
+ */
 public final class KernelCexText {
     /** The advice for a failure that is {@link Failure#sensitive()}. */
     public static final String SENSITIVE =
@@ -32,6 +35,8 @@ public final class KernelCexText {
                     + " program; see Documentation/process/security-bugs.rst.";
 
     static final int WIDTH = 78;
+
+    /** The width of each of the two columns of a race. */
     private static final int COLUMN = (WIDTH - " | ".length()) / 2;
 
     private KernelCexText() {}
@@ -56,8 +61,8 @@ public final class KernelCexText {
         for (Step step : program.steps()) {
             lines.addAll(
                     step.race()
-                            ? race(step, number, failure, List.of("", ""))
-                            : call(step.first(), number, failure, WIDTH));
+                            ? raceLines(step, number, failure, List.of("", ""))
+                            : callLines(step.first(), number, failure, WIDTH));
             number += step.calls().size();
         }
         lines.add("");
@@ -66,14 +71,14 @@ public final class KernelCexText {
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
         lines.addAll(legendLines(program));
-        lines.addAll(advice(failure));
+        lines.addAll(securityAdvice(failure));
         lines.addAll(List.of("", "Replay:", "  " + Output.oneLine(cex.replay())));
         return lines;
     }
 
     /**
-     * Formats a counterexample for a mail that {@link KernelMail} can read again. The calls and the stack appear only
-     * as the file has them.
+     * Formats a counterexample for a mail from which {@link KernelMail} can extract it again. The mail contains the
+     * .cex file, so the calls and the stack are not listed a second time.
      *
      * @param pages the lines on the pages that differ between base and patch
      */
@@ -93,7 +98,7 @@ public final class KernelCexText {
         lines.add("");
         lines.addAll(pages);
         lines.addAll(legendLines(cex.finding().program()));
-        lines.addAll(advice(cex.finding().failure()));
+        lines.addAll(securityAdvice(cex.finding().failure()));
         return lines;
     }
 
@@ -103,7 +108,8 @@ public final class KernelCexText {
         return lines;
     }
 
-    private static List<String> advice(Failure failure) {
+    /** The warning not to publish, if the failure may be a security bug. */
+    private static List<String> securityAdvice(Failure failure) {
         return failure.sensitive()
                 ? Stream.concat(Stream.of(""), wrap("", SENSITIVE).stream()).toList()
                 : List.of();
@@ -138,32 +144,33 @@ public final class KernelCexText {
     /** A found or allowed value of a mismatch, such as {@code tag 3} or {@code fault SIGBUS}. */
     public static String value(Violation.Mismatch mismatch, long value) {
         ReproducerCheck.Seen field = ReproducerCheck.field(mismatch);
-        return field == ReproducerCheck.Seen.DATA && value == Content.TORN
-                ? "mixed bytes"
-                : Output.lower(field) + " "
-                        + (field == ReproducerCheck.Seen.RESULT
-                                ? Errno.text(value)
-                                : ReproducerCheck.name(field, value, ""));
+        if (field == ReproducerCheck.Seen.DATA && value == Content.TORN) {
+            return "mixed bytes";
+        }
+        String name = field == ReproducerCheck.Seen.RESULT ? Errno.text(value) : ReproducerCheck.name(field, value, "");
+        return Output.lower(field) + " " + name;
     }
 
     /**
-     * The races of a failing program in two columns.
+     * Formats only the races of a failing program.
      *
-     * @param places for the index of a preempted call, where it was last and where it goes on; either may be empty
+     * @param places gives two source locations for the index of a race's first call: where that call was preempted, and
+     *     where it goes on. Either may be empty.
      */
     public static List<String> races(Finding finding, IntFunction<List<String>> places) {
         List<String> lines = new ArrayList<>();
         int index = 0;
         for (Step step : finding.program().steps()) {
             if (step.race() && step.first().type() != CallType.SLEEP) {
-                lines.addAll(race(step, index + 1, finding.failure(), places.apply(index)));
+                lines.addAll(raceLines(step, index + 1, finding.failure(), places.apply(index)));
             }
             index += step.calls().size();
         }
         return lines;
     }
 
-    private static List<String> place(String verb, String place) {
+    /** The lines that name a source location in the left column; none if it is not known. */
+    private static List<String> locationLines(String verb, String place) {
         return place.isEmpty()
                 ? List.of()
                 : Wrap.words("      ", verb + place, COLUMN).stream()
@@ -171,22 +178,29 @@ public final class KernelCexText {
                         .toList();
     }
 
-    private static List<String> race(Step step, int number, Failure failure, List<String> places) {
-        String rule = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
-        List<String> lines = new ArrayList<>(List.of(rule, columns("      thread 1", "      thread 2"), rule));
-        call(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
-        lines.addAll(place("preempted after ", places.get(0)));
+    /**
+     * Formats one race. The first call is on the left, and the calls that run while it is preempted are on the right.
+     *
+     * @param number the number of the first call
+     * @param places as in {@link #races}
+     */
+    private static List<String> raceLines(Step step, int number, Failure failure, List<String> places) {
+        String divider = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
+        List<String> lines = new ArrayList<>(List.of(divider, columns("      thread 1", "      thread 2"), divider));
+        callLines(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
+        lines.addAll(locationLines("preempted after ", places.get(0)));
         lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
         for (int i = 1; i < step.calls().size(); i++) {
-            call(step.calls().get(i), number + i, failure, COLUMN)
+            callLines(step.calls().get(i), number + i, failure, COLUMN)
                     .forEach(line -> lines.add(columns("      ...", line)));
         }
-        lines.addAll(place("goes on to ", places.get(1)));
-        lines.add(rule);
+        lines.addAll(locationLines("goes on to ", places.get(1)));
+        lines.add(divider);
         return lines;
     }
 
-    private static List<String> call(Call call, int number, Failure failure, int width) {
+    /** Formats a call with its number, and with a "!" if it is the failing one. */
+    private static List<String> callLines(Call call, int number, Failure failure, int width) {
         return Wrap.words(
                 String.format(Locale.ROOT, "%s%3d  ", number == failure.call() ? "!" : " ", number),
                 call.toString(),

@@ -12,7 +12,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Finds a kernel counterexample in a file or a mail: encoded, quoted, rewrapped or with inline replies. */
+/**
+ * Extracts a kernel counterexample from a file or a mail. The mail may be MIME-encoded, and the counterexample in it
+ * may be quoted, rewrapped by a mailer, or interrupted by inline replies.
+ */
 public final class KernelMail {
     /** A line of the format. Any other quoted text is the rest of a line that a mailer has wrapped. */
     private static final Pattern START_OF_LINE = Pattern.compile(
@@ -55,29 +58,31 @@ public final class KernelMail {
     }
 
     /**
-     * Parses the lines with this quote prefix from {@code first} on, up to a blank line, signature or code fence after
-     * the failure's message.
+     * Parses the counterexample that starts at line {@code first} of a mail. Only lines with the same quote prefix
+     * belong to it. It ends at the first blank line, signature separator or code fence after the failure's message.
      */
     private static KernelCex unquote(String name, List<String> mailLines, int first, String quote) {
         List<String> lines = new ArrayList<>();
-        List<Integer> numbers = new ArrayList<>();
-        boolean complete = false;
+        List<Integer> mailLineNumbers = new ArrayList<>();
+        boolean hasMessage = false;
         for (int i = first; i < mailLines.size(); i++) {
             String line = mailLines.get(i).startsWith(quote)
                     ? mailLines.get(i).substring(quote.length()).stripTrailing()
                     : "";
-            if (complete && line.matches("-*|`+")) {
+            if (hasMessage && line.matches("-*|`+")) {
                 break;
             }
             if (lines.isEmpty() || START_OF_LINE.matcher(line).matches()) {
                 lines.add(line);
-                numbers.add(i + 1);
-                complete |= line.startsWith("message");
+                mailLineNumbers.add(i + 1);
+                hasMessage |= line.startsWith("message");
             } else if (!line.isEmpty()) {
+                // A mailer has wrapped the previous line.
                 lines.add(lines.remove(lines.size() - 1) + " " + line.strip());
             }
         }
-        numbers.add(mailLines.size() + 1);
-        return KernelCex.parse(name, lines, line -> numbers.get(Math.min(line, numbers.size()) - 1));
+        // Errors are reported with the mail's line numbers. One at the end of the input gets the line after the last.
+        mailLineNumbers.add(mailLines.size() + 1);
+        return KernelCex.parse(name, lines, line -> mailLineNumbers.get(Math.min(line, mailLineNumbers.size()) - 1));
     }
 }

@@ -9,7 +9,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
-/** A {@code struct check} of reproducer.h: what a call has to observe in some granules of some of its pages. */
+/**
+ * One check in a {@link CReproducer}: what a call must observe in some granules of some of its pages. It becomes a
+ * {@code struct check} of reproducer.h.
+ *
+ * @param call the number of the call, from 1
+ * @param field which part of the observation is checked
+ * @param rule whether that must be one of the {@code values}, or none of them
+ */
 record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rule, List<Long> values) {
     /** A range of pages or granules, with both ends included. */
     record Span(int first, int last) {
@@ -31,28 +38,24 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
     }
 
     /**
-     * The check for a recorded failure. Its allowed values are complete only for data and tags, and only for the
-     * recorded order of a race. Otherwise just the value that was found counts as the failure.
+     * Returns the check for a recorded failure of the call with this number. A failure lists all allowed values only
+     * for data and tags, and only if the program has no race. In other cases, the check just rejects the value that was
+     * found.
      */
     static ReproducerCheck recorded(Program program, int index, Violation.Mismatch value) {
         Seen field = field(value);
         Call call = program.calls().get(index - 1);
-        boolean complete = (field == Seen.DATA || field == Seen.TAG) && !program.uses(Arg.RACE);
-        // userfaultfd returns a number of pages: if one page was too many, so are more.
-        long lastFailing = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0
-                ? Math.max(value.found(), call.len())
-                : value.found();
-        return new ReproducerCheck(
-                index,
-                field,
-                Span.of(value.page()),
-                Span.of(value.granule()),
-                complete ? Rule.ONE_OF : Rule.NONE_OF,
-                complete
-                        ? value.allowed()
-                        : LongStream.rangeClosed(value.found(), lastFailing)
-                                .boxed()
-                                .toList());
+        Span page = Span.of(value.page());
+        Span granule = Span.of(value.granule());
+        boolean knowsAllAllowedValues = (field == Seen.DATA || field == Seen.TAG) && !program.uses(Arg.RACE);
+        if (knowsAllAllowedValues) {
+            return new ReproducerCheck(index, field, page, granule, Rule.ONE_OF, value.allowed());
+        }
+        // userfaultfd returns a number of pages. If the recorded number was too large, so is every larger one.
+        boolean isPageCount = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0;
+        long lastFailing = isPageCount ? Math.max(value.found(), call.len()) : value.found();
+        List<Long> failing = LongStream.rangeClosed(value.found(), lastFailing).boxed().toList();
+        return new ReproducerCheck(index, field, page, granule, Rule.NONE_OF, failing);
     }
 
     static Seen field(Violation.Mismatch value) {

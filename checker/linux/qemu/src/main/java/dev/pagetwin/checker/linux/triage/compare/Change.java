@@ -19,11 +19,17 @@ import java.util.TreeSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A behaviour change: the transitions in which one observable differs from the base.
+ * One change of behaviour that a patch causes, as a report shows it. A {@link Transition} is one call in one state of
+ * the search, and an <i>observable</i> is something that a process can see, such as a result or a counter. A change
+ * groups the transitions in which one observable differs from the base, the kernel without the patch. Its
+ * <i>example</i> is the shortest of them that was confirmed.
  *
- * @param state the state after the example, which is the shortest confirmed transition
- * @param program the calls of that example, without those that observe it
+ * @param state the state after the example
+ * @param program the calls of the example, without those that observe it
  * @param others the names of the further observables that differ in the example
+ * @param difference how the observable differs in the example
+ * @param counterexample the example with the observing calls, for a replay
+ * @param transitions all transitions of the group
  */
 public record Change(
         Difference difference,
@@ -46,7 +52,10 @@ public record Change(
         return others;
     }
 
-    /** The observable of a {@link #counterexample} on any kernel. Null if the program fails there. */
+    /**
+     * Replays a {@link #counterexample} on a kernel, and returns the value of its observable. Returns null if the
+     * program fails there.
+     */
     public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
         Program path = ProgramSlice.through(whole, counterexample.failure().call() - 1);
@@ -61,6 +70,7 @@ public record Change(
         }
     }
 
+    /** The names of all observables that differ in the example. */
     SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>(others);
         names.add(difference.observable().name());
@@ -72,7 +82,12 @@ public record Change(
         return "behaviour change: " + String.join(", ", names());
     }
 
-    /** The change of one observable, with an example that has these differences. */
+    /**
+     * Creates the change of one observable.
+     *
+     * @param differences the confirmed differences of the example
+     * @param members all transitions in which the observable differs
+     */
     static Change of(
             Capabilities kernel,
             String observable,

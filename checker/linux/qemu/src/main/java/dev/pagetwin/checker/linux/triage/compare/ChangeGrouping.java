@@ -16,9 +16,15 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Covers the transitions that differ from the base with few {@link Change}s. One cause moves many observables, so a
- * transition is mostly in one change only: the change of its result or data if these differ, else the change of its
- * most widespread observable.
+ * Groups the transitions that differ from the base, the kernel without the patch, into a few {@link Change}s. A
+ * transition is one call in one state, and an <i>observable</i> is something that a process can see. One cause moves
+ * many observables in many transitions, and should be reported once. So the grouping is greedy:
+ *
+ * <ol>
+ *   <li>Pick the most telling observable: a call's result first, then data, and then the one that differs most often.
+ *   <li>Collect the transitions in which it differs. Run them again until one confirms that the difference is no noise.
+ *   <li>Make a change of them, and remove them. Repeat until no difference is left.
+ * </ol>
  */
 final class ChangeGrouping {
     private final Comparer comparer;
@@ -29,7 +35,7 @@ final class ChangeGrouping {
     /** The differences that were no noise, for each transition that was run again. */
     private final Map<Transition, List<Difference>> confirmed = new IdentityHashMap<>();
 
-    /** The observables that a change accounts for in every transition. */
+    /** The observables that an earlier change has reported, and that are now ignored in every transition. */
     private final Set<String> explained = new HashSet<>();
 
     private int noisyTransitions;
@@ -58,6 +64,7 @@ final class ChangeGrouping {
     /** The name of the observable that heads the next change, or null if no difference is left. */
     private @Nullable String nextObservable() {
         ungrouped.removeIf(transition -> differences(transition).isEmpty());
+        // Count the transitions for each observable, whichever process or page it is seen in.
         Map<Observable, Integer> counts = new LinkedHashMap<>();
         for (Transition transition : ungrouped) {
             differences(transition).stream()
@@ -66,14 +73,18 @@ final class ChangeGrouping {
                     .distinct()
                     .forEach(anywhere -> counts.merge(anywhere, 1, Integer::sum));
         }
-        Comparator<Observable> order = Comparator.comparingInt((Observable observable) ->
-                        Math.min(observable.category().ordinal(), Category.PROCESS.ordinal()))
+        Comparator<Observable> order = Comparator.comparingInt(ChangeGrouping::rank)
                 .thenComparingInt(observable -> -counts.getOrDefault(observable, 0))
                 .thenComparing(Observable::category);
         return counts.isEmpty() ? null : Collections.min(counts.keySet(), order).name();
     }
 
-    /** The transitions in which an observable differs. Once one has confirmed that, the others are believed. */
+    /** Results come first and data second. All other categories share the third rank. */
+    private static int rank(Observable observable) {
+        return Math.min(observable.category().ordinal(), Category.PROCESS.ordinal());
+    }
+
+    /** The transitions in which an observable differs. They are run again only until one has confirmed it. */
     private List<Transition> members(String observable) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
@@ -87,7 +98,7 @@ final class ChangeGrouping {
         return members;
     }
 
-    /** Makes a change of these transitions, and takes what it accounts for out of the grouping. */
+    /** Makes a change of these transitions, and removes what it accounts for from the grouping. */
     private Change extract(String observable, List<Transition> members) {
         Transition simplest = comparer.simplify(members.get(0), observable);
         confirm(simplest);
@@ -96,13 +107,15 @@ final class ChangeGrouping {
         if (concernsPages(example)) {
             ungrouped.removeIf(transition -> differs(transition, observable));
         } else {
-            // A counter that differs everywhere must not stand for what happens to the pages.
+            // Only counters or the like differ, and they may do so everywhere. Keep the transitions that also differ in
+            // their pages, so that those get a change of their own.
             ungrouped.removeIf(transition -> differs(transition, observable) && !concernsPages(transition));
             explained.addAll(change.names());
         }
         return change;
     }
 
+    /** Runs a transition again, unless that was done before, and records which of its differences are no noise. */
     private void confirm(Transition transition) {
         if (confirmed.containsKey(transition)) {
             return;
@@ -126,9 +139,10 @@ final class ChangeGrouping {
         return Change.find(differences(transition), observable).isPresent();
     }
 
+    /** Whether a transition differs in a result, in data or in the state of a page. */
     private boolean concernsPages(Transition transition) {
         return differences(transition).stream()
                 .map(difference -> difference.observable().category())
-                .anyMatch(category -> category == Category.PAGE_STATE || category.compareTo(Category.DATA) <= 0);
+                .anyMatch(category -> category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);
     }
 }

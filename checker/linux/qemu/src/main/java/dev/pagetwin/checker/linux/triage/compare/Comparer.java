@@ -17,9 +17,11 @@ import dev.pagetwin.checker.linux.search.state.State;
 import java.util.List;
 
 /**
- * Makes transitions on both kernels after a search, to confirm and simplify their differences.
+ * Runs transitions on the patched kernel and on its base after a search, to confirm and simplify their differences. A
+ * transition is one call in one state.
  *
  * @param failures receives the failures that the patched kernel shows meanwhile
+ * @param corpus the states and transitions of the search
  */
 record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop stop, List<JobResult.Failed> failures) {
     Capabilities features() {
@@ -28,7 +30,7 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
 
     /** Makes one call on both kernels, and compares all that can be observed. */
     JobResult compare(State state, Move move) {
-        // The worker takes over their guests.
+        // Release the runners' guests, so that the worker can use them.
         patched.close();
         base.close();
         Visit.Plan plan = new Visit.Plan(state, List.of(move), Visit.Checks.COMPARE);
@@ -37,7 +39,10 @@ record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop 
         return result;
     }
 
-    /** The same calls from a start state with as many default values as leave an observable different. */
+    /**
+     * Simplifies the start state of a transition. Resets each of its settings to the default in turn, and keeps the
+     * result if the observable still differs.
+     */
     Transition simplify(Transition example, String observable) {
         Transition simplest = example;
         for (Dimension.Value value : StartState.DEFAULT.values()) {

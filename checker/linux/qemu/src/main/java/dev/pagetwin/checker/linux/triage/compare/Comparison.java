@@ -15,15 +15,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The differences from the base that do not depend on when a program runs, or on which frames it gets.
+ * How a patched kernel behaves differently from its base, the kernel without the patch. A search has compared the two
+ * in many transitions, each one call in one state. {@link #of} drops the differences that depend only on timing or page
+ * frames, and groups the rest.
  *
- * @param timed in how many transitions something differed only for those reasons
+ * @param timed in how many transitions something differed only because of timing or page frames
  * @param failures the failures that showed while the differences were confirmed
  */
 public record Comparison(List<Change> changes, int timed, List<JobResult.Failed> failures) {
     /** The most transitions that are compared in full after the search. */
     private static final int LATE_COMPARISONS = 32;
 
+    /** A type of call, and the path through the patch's code that it has taken. */
     private record CallOnPath(int path, CallType type) {}
 
     /**
@@ -48,12 +51,15 @@ public record Comparison(List<Change> changes, int timed, List<JobResult.Failed>
         }
     }
 
-    /** Whether a transition has differed in a page state, and was not compared in full. */
+    /** Whether the search has seen a page state differ in a transition, but has not compared everything else there. */
     public static boolean needsComparison(Transition transition) {
         return transition.reach().differs() && transition.result() == Transition.Result.PASSED;
     }
 
-    /** Compares one pending transition for each type of call on each path through the patch. */
+    /**
+     * Makes up for full comparisons that the search has left out: one for each type of call on each path through the
+     * patch.
+     */
     private static void comparePending(Corpus corpus, Comparer comparer) {
         Set<CallOnPath> compared = new HashSet<>();
         for (Transition transition : corpus.transitions()) {

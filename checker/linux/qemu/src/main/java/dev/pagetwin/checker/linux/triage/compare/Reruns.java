@@ -22,29 +22,35 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Runs one transition again on both kernels, with each of {@link Disturbance#FEW}, to tell its differences from
- * {@link Noise}.
+ * Tells the real differences of one transition from {@link Noise}. A transition is one call in one state, in which a
+ * search has seen the patched kernel differ from its base. This class runs it again on both kernels with each of
+ * {@link Disturbance#FEW}. A difference is real only if it shows in all of those runs. The runs are cached, and serve
+ * all differences of the transition.
  */
 final class Reruns {
-    private final Comparer kernels;
+    private final Comparer comparer;
     private final Transition transition;
     private final Program program;
+
+    /** The calls that run before the program to keep khugepaged quiet; mostly none. */
     private final List<Call> prelude;
     private final Map<Disturbance, Subject.Observed> withPatch = new HashMap<>();
     private final Map<Disturbance, Subject.Observed> onBase = new HashMap<>();
 
     /** @param program the calls of the transition, and those that observe it */
-    Reruns(Comparer kernels, Transition transition, Program program) {
-        this.kernels = kernels;
+    Reruns(Comparer comparer, Transition transition, Program program) {
+        this.comparer = comparer;
         this.transition = transition;
         this.program = program;
-        this.prelude = parkKhugepaged(transition.program(), kernels.features().pmdOrder());
+        this.prelude = parkKhugepaged(transition.program(), comparer.features().pmdOrder());
     }
 
     /**
-     * A process's first THP wakes khugepaged ({@code __khugepaged_enter}), which then races with the following calls.
-     * After the returned calls and a sleep, it has made that scan and waits ten seconds for the next. A program that
-     * lets khugepaged run must register by itself.
+     * Returns calls that keep khugepaged from disturbing a program with THPs.
+     *
+     * <p>A process's first THP wakes khugepaged ({@code __khugepaged_enter}), whose scan then races with the following
+     * calls. So these calls use a THP beforehand. During the disturbance's sleep, khugepaged makes that scan, and then
+     * waits ten seconds for the next. A program that wants khugepaged to run gets no such calls.
      */
     private static List<Call> parkKhugepaged(Program program, int pmdOrder) {
         boolean races = program.setup().get(Arg.ORDER) == pmdOrder
@@ -58,8 +64,11 @@ final class Reruns {
         return isReal(variant -> onBase(difference, variant), variant -> repeats(difference, variant));
     }
 
+    /**
+     * Whether the base, when disturbed, shows the patched kernel's value too. For a counter, equal values mean nothing.
+     */
     private Noise.Sighting onBase(Difference difference, Disturbance variant) {
-        Subject.Observed seen = base(variant);
+        Subject.Observed seen = runOnBase(variant);
         if (seen.outcome().failure() != null) {
             return Noise.Sighting.UNKNOWN;
         }
@@ -67,18 +76,20 @@ final class Reruns {
                 && seen.behaviour().value(difference.observable()).equals(difference.now()));
     }
 
+    /** Whether the kernels still differ in the same way when both are disturbed. */
     private boolean repeats(Difference difference, Disturbance variant) {
-        Subject.Observed seen = patched(variant);
+        Subject.Observed seen = runOnPatched(variant);
         if (seen.outcome().failure() != null) {
             return false;
         }
-        Difference again = seen.behaviour().differenceFrom(base(variant).behaviour(), difference.observable());
+        Difference again = seen.behaviour().differenceFrom(runOnBase(variant).behaviour(), difference.observable());
         return again != null && differsAlike(difference, again);
     }
 
     /**
-     * A disturbance moves counters on both kernels, so only the direction of their difference must stay. Anything else
-     * must not take the base's value.
+     * Whether a difference in a rerun confirms the first one. A disturbance moves counters on both kernels, so for them
+     * the direction must agree. For anything else, the patched kernel must not have the value that the base had at
+     * first.
      */
     static boolean differsAlike(Difference first, Difference again) {
         return isCounter(first)
@@ -91,9 +102,9 @@ final class Reruns {
     }
 
     private boolean isReal(Function<Disturbance, Noise.Sighting> shownOnBase, Predicate<Disturbance> repeats) {
-        // The difference must repeat in every variant, so the first that explains it spares the runs of the others.
+        // The difference must repeat in every variant, so the first one in which it does not saves the other runs.
         return Disturbance.FEW.stream()
-                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, 1, kernels.stop())
+                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, 1, comparer.stop())
                         .isReal());
     }
 
@@ -102,16 +113,17 @@ final class Reruns {
         return prelude.size() + 1 + transition.program().calls().size();
     }
 
-    private Subject.Observed base(Disturbance variant) {
-        return onBase.computeIfAbsent(variant, key -> run(kernels.base(), variant));
+    private Subject.Observed runOnBase(Disturbance variant) {
+        return onBase.computeIfAbsent(variant, key -> run(comparer.base(), variant));
     }
 
-    private Subject.Observed patched(Disturbance variant) {
+    /** The cached run of the patched kernel with a disturbance. A failure in it is passed on for triage. */
+    private Subject.Observed runOnPatched(Disturbance variant) {
         return withPatch.computeIfAbsent(variant, key -> {
-            Subject.Observed seen = run(kernels.patched(), variant);
+            Subject.Observed seen = run(comparer.patched(), variant);
             Outcome outcome = seen.outcome();
             if (outcome.failure() != null) {
-                kernels.failures()
+                comparer.failures()
                         .add(new JobResult.Failed(
                                 List.of(variant.earlier(program.setup())),
                                 outcome.program(),

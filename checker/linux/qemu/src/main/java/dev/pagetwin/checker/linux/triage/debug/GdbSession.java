@@ -23,13 +23,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * Runs programs in a VM that stops for gdb.
+ * Runs programs in a VM that stops before one of their calls, so that the user can attach gdb to the kernel.
  *
  * @param recorder a recorder of the same kernel, for its symbols
  * @param commands what gdb does before it connects
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
-    /** Every system call and page fault starts here. In user mode, QEMU would not let gdb read the kernel's memory. */
+    /**
+     * The function at which the guest stops. Every system call and page fault starts here. A stop in user mode would
+     * not do, since QEMU would then not let gdb read the kernel's memory.
+     */
     private static final String ENTRY = "el0t_64_sync_handler";
 
     private static final long POLL_NANOS = 100_000_000;
@@ -58,6 +61,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         }
     }
 
+    /** Runs the programs in a VM that listens for gdb, and calls {@code ready} when it has stopped. */
     private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
         AtomicBoolean stopped = new AtomicBoolean();
         Hooks hooks = new Hooks(recorder.points(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
@@ -65,6 +69,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
             ready.run();
         });
         String whyNoStop = hooks.points().isEmpty() ? "found no " + ENTRY + " in kallsyms" : "the program ends earlier";
+        // Completes when the run is over, with the reason to give if the guest has never stopped.
         CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
         try (Runner runner = new Runner(listening)) {
             if (Recorder.runEarlier(runner, programs)) {
@@ -87,7 +92,10 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         return lines;
     }
 
-    /** Runs a program in a new thread. On JDK 25 the common pool may have only one, which Process.onExit() needs. */
+    /**
+     * Runs a program in a thread of its own. On JDK 25 the common pool may have only one thread, which
+     * {@code Process.onExit()} needs.
+     */
     private static CompletableFuture<Trace> start(Vm vm, Program program, Hooks hooks) {
         return CompletableFuture.supplyAsync(() -> vm.run(program, hooks), work -> new Thread(work).start());
     }

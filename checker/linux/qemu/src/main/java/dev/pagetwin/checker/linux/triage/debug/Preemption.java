@@ -11,13 +11,14 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Where the first call of a race stood when the second thread began its call.
+ * Where the first call of a race was preempted: its kernel stack at the moment when the second thread began its call.
  *
  * @param call the first call of the race, counted from 1
  * @param frames that call's kernel stack, innermost first; never empty
  */
 public record Preemption(int call, List<Frame> frames) {
     private static final Pattern SCHEDULER = Pattern.compile("_*schedule|\\w*preempt_schedule\\w*");
+    // The positions in a stack from the plugin. The return addresses follow.
     private static final int PC = 0;
     private static final int LINK_REGISTER = 1;
 
@@ -47,11 +48,13 @@ public record Preemption(int call, List<Frame> frames) {
         int[] stack = entry.stack();
         List<Frame> frames = new ArrayList<>();
         for (int i = 0; i < stack.length; i++) {
+            // A return address lies after its call, and so may be outside the calling function.
             Map.Entry<Integer, String> function = functions.floorEntry(i == PC ? stack[i] : stack[i] - 1);
             if (function == null || i == LINK_REGISTER && !linkNamesCaller(stack, functions)) {
                 continue;
             }
             if (SCHEDULER.matcher(function.getValue()).matches()) {
+                // The frames so far are inner ones, and so belong to the scheduler too.
                 frames.clear();
             } else {
                 frames.add(new Frame(function.getValue(), function.getKey(), stack[i], i != PC));
@@ -60,7 +63,7 @@ public record Preemption(int call, List<Frame> frames) {
         return frames.isEmpty() ? null : new Preemption(entry.call(), frames);
     }
 
-    /** The link register adds a caller only in a function that has no frame record. */
+    /** Whether the link register adds a caller to the stack. It does so only in a function that has no frame record. */
     private static boolean linkNamesCaller(int[] stack, NavigableMap<Integer, String> functions) {
         int link = stack[LINK_REGISTER];
         boolean inFrameRecord = stack.length > LINK_REGISTER + 1 && stack[LINK_REGISTER + 1] == link;

@@ -17,12 +17,18 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs programs from the initial state with {@link Hooks}, and judges nothing. Of a list of programs, only the last is
- * recorded. The constructor and each method that takes programs may throw {@link GuestException} and
- * {@link Runner.Crash}.
+ * Runs programs to see what the kernel does in them: which functions it enters, what it logs, and where a race is
+ * preempted. It judges nothing. It works through {@link Hooks}: our QEMU plugin acts at the entries of chosen kernel
+ * functions, which the guest cannot notice.
+ *
+ * <p>Each run starts from the initial state. Of a list of programs, only the last is recorded. The constructor and each
+ * method that takes programs may throw {@link GuestException} and {@link Runner.Crash}.
  */
 public final class Recorder {
-    /** printk calls these functions in another file, so they are never inlined. */
+    /**
+     * The functions at which the plugin reads log messages. printk calls them from another file, so they are never
+     * inlined.
+     */
     private static final Map<String, Hooks.Kind> PRINTK = Map.of(
             "prb_reserve",
             Hooks.Kind.RESERVE,
@@ -48,7 +54,7 @@ public final class Recorder {
         }
     }
 
-    /** Whether kallsyms has the functions that the log is read at. If not, recordings have no log. */
+    /** Whether the kernel has the functions at which the log is read. If not, recordings have no log. */
     public boolean readsLog() {
         return names.values().containsAll(PRINTK.keySet());
     }
@@ -65,7 +71,7 @@ public final class Recorder {
         return points;
     }
 
-    /** The first instructions of the functions that the last program runs after its setup. */
+    /** The functions that the last program runs after its setup, each as its first instruction. */
     public Set<Integer> functions(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();

@@ -8,14 +8,17 @@ import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The kernel's log during a program. */
+/**
+ * The messages that the kernel has logged during a program, each with the call that printed it. Made by
+ * {@link Recorder}.
+ */
 public record Recording(Program program, List<Hooks.Logged> log) {
     private static final int LOG_LINES_PER_CALL = 1_000;
     private static final String INDENT = "      ";
 
     /**
-     * The call, counted from 1, at which a failure shows or is logged. A failure without a call, such as a leak, gives
-     * 1.
+     * The number of the call at which a failure shows, from 1. For a failure that names no call, this is the call
+     * during which its report was logged, or else 1.
      */
     public int callOf(Failure failure) {
         int report = indexInLog(failure);
@@ -23,7 +26,7 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return Math.max(1, call);
     }
 
-    /** Ends the log with the first line of the kernel's report, since a failure prints that report itself. */
+    /** Returns this log up to the first line of the failure's report. The failure prints the whole report itself. */
     public Recording upTo(Failure failure) {
         return new Recording(
                 program, log.stream().limit(indexInLog(failure) + 1).toList());
@@ -52,13 +55,15 @@ public record Recording(Program program, List<Hooks.Logged> log) {
     }
 
     /**
-     * The log of one run for each outcome of a test, with a line for each message and none for a silent call. A message
-     * that every run has is shown once.
+     * Formats the logs of a test that has several outcomes, given one recording for each. Messages that all recordings
+     * have come first, and are shown once. The rest follow by outcome.
      */
     public static List<String> messagesOf(List<Recording> outcomes) {
         List<List<String>> logs = outcomes.stream().map(Recording::messages).toList();
         List<String> lines = new ArrayList<>();
-        for (String message : logs.isEmpty() ? List.<String>of() : List.copyOf(logs.get(0))) {
+        // A copy, since the loop removes the common messages from the logs.
+        List<String> firstLog = logs.isEmpty() ? List.of() : List.copyOf(logs.get(0));
+        for (String message : firstLog) {
             if (logs.stream().allMatch(log -> log.contains(message))) {
                 logs.forEach(log -> log.remove(message));
                 lines.add("  kernel log, " + message);
@@ -72,7 +77,7 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return lines;
     }
 
-    /** Each line of the log, after the call that has printed it. */
+    /** Each line of the log, prefixed with the call that has printed it. */
     private List<String> messages() {
         List<String> messages = new ArrayList<>();
         for (int call = 0; call <= program.calls().size(); call++) {
@@ -82,6 +87,7 @@ public record Recording(Program program, List<Hooks.Logged> log) {
         return messages;
     }
 
+    /** The lines that one call has logged, up to a limit. Call 0 is the setup. */
     private List<String> logOf(int call, String prefix) {
         List<String> lines = log.stream()
                 .filter(logged -> logged.call() == call)

@@ -11,8 +11,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The C fragments of short reproducers, from calls.txt and helpers.txt. Each file begins with its format. */
+/**
+ * The C fragments from which a {@link ShortReproducer} is put together. They are in two resources, each of which begins
+ * with a description of its format:
+ *
+ * <ul>
+ *   <li>{@code calls.txt} has the C expression for each call, in rows such as {@code ldg => load_tag({at})}.
+ *   <li>{@code helpers.txt} has the includes and functions that these need, in blocks with a heading such as
+ *       {@code == open fcntl}. A program gets a block if it uses one of the names in the heading.
+ * </ul>
+ *
+ * <p>Both contain placeholders in braces, whose values come from {@link MainFunction#values}.
+ */
 final class CTemplates {
+    /** A placeholder with no other inside it: {@code {name}}, or {@code {name:a;b}} with alternatives. */
     private static final Pattern PLACEHOLDER = Pattern.compile("\\{[a-z-]+(:[^{}]*)?}");
 
     private static final List<Row> ROWS = Resource.text(CTemplates.class, "calls.txt")
@@ -85,6 +97,7 @@ final class CTemplates {
     static List<String> of(Call call) throws NoShortForm {
         List<String> rows =
                 ROWS.stream().filter(row -> row.fits(call)).map(Row::code).toList();
+        // A row that starts with "!" has no C, and says what the call would need.
         if (!rows.isEmpty() && rows.get(0).startsWith("!")) {
             throw new NoShortForm("it needs"
                     + fill(rows.get(0).substring(1), Map.of("call", call.type().text())));
@@ -92,7 +105,10 @@ final class CTemplates {
         return rows;
     }
 
-    /** The definitions that some code needs, in their order. */
+    /**
+     * Returns the blocks of helpers.txt that some code needs, in the order of the file. A block may use earlier ones,
+     * so they are chosen from the last to the first.
+     */
     static List<String> helpers(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
@@ -106,6 +122,7 @@ final class CTemplates {
 
     /** Whether code has an identifier that matches a pattern, outside its strings and comments. */
     static boolean uses(String code, String names) {
+        // Lines that start with "-- " are prose for the first comment.
         String withoutNotes = code.replaceAll("(?m)^-- .*", "");
         return Pattern.compile("\\b(" + names + ")\\b")
                 .matcher(Lexer.blank(withoutNotes, Lexer.Kind.COMMENT, Lexer.Kind.LITERAL))
@@ -120,7 +137,10 @@ final class CTemplates {
         return text.equals(template) ? text : fill(text, values);
     }
 
-    /** Returns a placeholder's value. If alternatives follow its name, the value selects one, or at most the last. */
+    /**
+     * Returns the value of a placeholder. With alternatives, as in {@code {mte:a;b}}, the value is an index into them:
+     * 0 gives the first. A value that is too large gives the last.
+     */
     private static String expand(String placeholder, Map<String, Object> values) {
         String[] parts = placeholder.substring(1, placeholder.length() - 1).split("[:;]", -1);
         String value = String.valueOf(values.get(parts[0]));

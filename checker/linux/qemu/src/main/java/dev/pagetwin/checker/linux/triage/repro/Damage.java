@@ -13,7 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A monitor reports a bug before its damage is read. This looks for further calls with which a process sees it. */
+/**
+ * Extends a failing program until a process can see the failure. Our checks of page tables and invariants report a bug
+ * before it has damaged any data, but a short reproducer is an ordinary program, which can only read wrong values. So
+ * this class appends writes, swap-outs and reads, and runs each such program until one reads a wrong value.
+ */
 final class Damage {
     /** The microseconds to wait for swap I/O. */
     private static final int IO_TIME = 100_000;
@@ -30,7 +34,7 @@ final class Damage {
         if (failure.mismatch() != null || ParentCheck.canDetect(failure)) {
             return cex;
         }
-        // A race has no short form, whatever follows it.
+        // Fail early if a call has no short form, such as a race. CTemplates.of throws for it.
         for (Call call : cex.finding().program().calls()) {
             CTemplates.of(call);
         }
@@ -44,8 +48,8 @@ final class Damage {
     }
 
     /**
-     * The shortest comes first. Writes show a page that is wrongly shared or writable, and a swap-out one that is
-     * wrongly clean.
+     * Returns the longer programs to try, the shortest first. Each ends with reads by every process. Writes before
+     * those reveal a page that is wrongly shared or writable, and a swap-out reveals one that is wrongly clean.
      */
     private static List<Program> continuations(Program program) {
         List<Call> reads = byEachProcess(program, CallType.READ);
@@ -53,7 +57,8 @@ final class Damage {
         for (Call write : byEachProcess(program, CallType.STORE)) {
             written = written.then(List.of(write)).then(reads);
         }
-        // MADV_PAGEOUT passes over a page that two processes map, and leaves one in the swap cache during its I/O.
+        // MADV_PAGEOUT skips a page that two processes map, and leaves a page in the swap cache during its I/O. So the
+        // last program also reclaims.
         Program pagedOut = withWaitsForIo(program.then(byEachProcess(program, CallType.PAGEOUT)));
 
         Program reclaimed = pagedOut.then(byEachProcess(program, CallType.RECLAIM));
@@ -62,13 +67,20 @@ final class Damage {
                 .toList();
     }
 
+    /**
+     * One call of this type on all pages for each possible process. Those of processes that do not exist are dropped
+     * later.
+     */
     private static List<Call> byEachProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
 
         return Arg.MM.words().stream().map(mm -> call.with(Arg.MM, mm)).toList();
     }
 
-    /** I/O that is still under way would take a later write along to the swap device. */
+    /**
+     * Adds a sleep after each page-out. Otherwise I/O that is still under way could carry a later write to the swap
+     * device.
+     */
     private static Program withWaitsForIo(Program program) {
         List<Call> calls = new ArrayList<>();
         for (Call call : program.calls()) {
@@ -80,7 +92,9 @@ final class Damage {
         return new Program(program.setup(), calls);
     }
 
-    /** Shrinking makes all writes store the same byte, and then a lost one does not show. */
+    /**
+     * Gives each write a value of its own. Shrinking has made them all store 1, so that a lost write would not show.
+     */
     private static Program withDistinctData(Program program) {
         List<Call> calls = new ArrayList<>();
         int writes = 0;

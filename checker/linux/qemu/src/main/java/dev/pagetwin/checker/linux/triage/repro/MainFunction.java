@@ -20,21 +20,43 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Translates a counterexample into the statements of {@code main()}: its calls, and a check of the one wrong value. */
+/**
+ * Writes the body of {@code main()} for a {@link ShortReproducer}: the settings, one statement for each call, and a
+ * check of the one wrong value. {@link CTemplates} has the C for each call.
+ *
+ * <p>The generated code uses these helpers of {@code helpers.txt}:
+ *
+ * <ul>
+ *   <li>{@code CHECK(call)} reports SKIP if the call fails, and {@code ERROR_OF(call)} gives its errno.
+ *   <li>{@code report(passed)} prints the KTAP result.
+ *   <li>{@code fail_nth(n)} makes the n-th allocation from now on fail; 0 turns that off.
+ *   <li>{@code supervise()} and {@code turn('A')} let several processes make their calls in the recorded order. All run
+ *       the same code, and each enters only its own blocks.
+ * </ul>
+ *
+ * <p>If the failure is a crash or a leak, there is no value to check. The calls then run in a child, and the code of
+ * {@link ParentCheck} gives the result.
+ */
 final class MainFunction {
-    /** These accesses are instructions, and raise signals. The others return errors. */
+    /** The accesses that are CPU instructions, and so fail with a signal. All other calls return errors. */
     private static final Set<CallType> INSTRUCTIONS =
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /** How far beyond twice the executor's count a reproducer injects failures. */
+    /** Failures are injected into twice as many allocations as the recorded fail-nth, and into this many more. */
     private static final int SPARE_ALLOCATIONS = 8;
 
     private final KernelCex cex;
     private final Program program;
+
+    /** The statements so far. */
     private final List<String> lines = new ArrayList<>();
     private String indent = "";
-    private boolean isCheckInjected;
-    private Call thp = Call.of(CallType.THP);
+
+    /** Whether the call whose result is checked has an injected failure, which must be turned off after it. */
+    private boolean checkedCallIsInjected;
+
+    /** The latest call that has chosen the THP sizes. At first, none is enabled. */
+    private Call currentThp = Call.of(CallType.THP);
 
     MainFunction(KernelCex cex) {
         this.cex = cex;
@@ -51,17 +73,13 @@ final class MainFunction {
     List<String> statements(List<Observation> seen) throws NoShortForm {
         Failure failure = cex.finding().failure();
         Mismatch wrong = failure.mismatch();
-        List<Call> calls = new ArrayList<>(
-                wrong == null ? program.calls() : program.calls().subList(0, failure.call()));
-        // All processes exit at the end, and one has to be left to say so.
-        while (!calls.isEmpty() && calls.get(calls.size() - 1).type() == CallType.EXIT) {
-            calls.remove(calls.size() - 1);
-        }
+        List<Call> calls = callsToMake(failure);
         if (wrong != null && seen.size() < calls.size()) {
             throw new NoShortForm("the calls do not complete");
         }
-        setUp();
-        if (wrong != null && wrong.kind() == Kind.WRONG_FAULT || seen.stream().anyMatch(MainFunction::faulted)) {
+        addSettings();
+        boolean checksFault = wrong != null && wrong.kind() == Kind.WRONG_FAULT;
+        if (checksFault || seen.stream().anyMatch(MainFunction::faulted)) {
             add("catch_faults();");
         }
         boolean forks = calls.stream().anyMatch(call -> call.type() == CallType.FORK || call.type() == CallType.EXIT);
@@ -72,22 +90,23 @@ final class MainFunction {
         for (int i = 0; i < calls.size(); i++) {
             Call call = calls.get(i);
             if (forks) {
-                switchProcess(calls, i);
+                openProcessBlock(calls, i);
             }
             if (wrong != null && i == calls.size() - 1) {
-                isCheckInjected = call.has(Arg.FAIL_NTH);
-                if (isCheckInjected) {
+                checkedCallIsInjected = call.has(Arg.FAIL_NTH);
+                if (checkedCallIsInjected) {
                     add("fail_nth(nth);");
                 }
-                check(call, wrong);
+                addCheckedCall(call, wrong);
             } else if (call.has(Arg.FAIL_NTH)) {
                 addInjected(call);
             } else {
-                addCall(call, i < seen.size() && seen.get(i).result() >= 0 && !faulted(seen.get(i)));
+                boolean hasSucceeded = i < seen.size() && seen.get(i).result() >= 0 && !faulted(seen.get(i));
+                addCall(call, hasSucceeded);
             }
         }
         if (wrong == null) {
-            leave(forks);
+            addExit(forks);
         }
         if (forks) {
             lines.addAll(List.of("}", "return pause();"));
@@ -96,11 +115,25 @@ final class MainFunction {
     }
 
     /**
-     * Returns the statements past which only a child for each injected failure gets. Empty if no call has one. The
-     * executor's own VMAs change how many allocations a call makes, so the number that it has found only sets the
-     * range.
+     * The calls up to the one with the wrong value, or else all. Final exits are dropped, since one process must remain
+     * to report.
+     */
+    private List<Call> callsToMake(Failure failure) {
+        List<Call> calls = new ArrayList<>(failure.mismatch() == null ? program.calls() : program.calls().subList(0, failure.call()));
+        while (!calls.isEmpty() && calls.get(calls.size() - 1).type() == CallType.EXIT) {
+            calls.remove(calls.size() - 1);
+        }
+        return calls;
+    }
+
+    /**
+     * Returns the statements that fork one child for each value of fail-nth. Only the children go on to make the calls.
+     * Empty if no call has an injected failure.
      *
-     * @throws NoShortForm if several calls have one
+     * <p>The recorded value cannot be used as it is: a call makes another number of allocations in the executor, which
+     * has other VMAs. So it only determines the range of values.
+     *
+     * @throws NoShortForm if several calls have an injected failure
      */
     List<String> injectionLoop() throws NoShortForm {
         List<Call> injected =
@@ -118,7 +151,8 @@ final class MainFunction {
     }
 
     /**
-     * As the executor does, this repeats a call that has failed, if its effect is visible and the program is checked.
+     * Adds a call with an injected failure. If later calls rely on its effect, it is repeated after an error, as the
+     * executor does.
      */
     private void addInjected(Call call) throws NoShortForm {
         boolean isRepeated = !INSTRUCTIONS.contains(call.type())
@@ -137,7 +171,7 @@ final class MainFunction {
     }
 
     /** Opens the block of the process that makes a call, unless the previous call's block serves. */
-    private void switchProcess(List<Call> calls, int index) {
+    private void openProcessBlock(List<Call> calls, int index) {
         Call call = calls.get(index);
         if (index > 0) {
             Call previous = calls.get(index - 1);
@@ -150,8 +184,11 @@ final class MainFunction {
         indent = "\t";
     }
 
-    /** Ends the process that has made the last call, and with it the others. {@link ParentCheck} has the verdict. */
-    private void leave(boolean forks) {
+    /**
+     * Ends the process that has made the last call, and with it the others. The code of {@link ParentCheck} reports the
+     * result.
+     */
+    private void addExit(boolean forks) {
         if (forks) {
             // After a last call that is a fork, the child is in this block too.
             lines.addAll(List.of("\twhile (!running)", "\t\tpause();"));
@@ -163,27 +200,28 @@ final class MainFunction {
         return seen.pages().stream().anyMatch(page -> page.fault() != Fault.NONE);
     }
 
-    private void setUp() throws NoShortForm {
+    /** Adds the user's settings, and then those of the program's setup. */
+    private void addSettings() throws NoShortForm {
         for (Setting setting : cex.settings()) {
             add("if (!access(\"" + setting.path() + "\", F_OK))");
-            add("\t" + set(setting.path(), setting.value()));
+            add("\t" + settingStatement(setting.path(), setting.value()));
         }
         for (String row : CTemplates.of(program.setup())) {
             add("CHECK(" + CTemplates.fill(row, values(program.setup())) + ");");
         }
-        setThp(program.setup());
+        addThpSettings(program.setup());
     }
 
-    private static String set(String path, String value) {
+    private static String settingStatement(String path, String value) {
         return "CHECK(setting(\"" + path + "\", \"" + value + "\"));";
     }
 
     /** Adds the sysfs writes that change the enabled THP sizes to those of a call. */
-    private void setThp(Call wanted) {
+    private void addThpSettings(Call wanted) {
         int pmdOrder = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
         for (int order = 1; order <= pmdOrder; order++) {
-            boolean on = enables(wanted, order);
-            if (on == enables(thp, order)) {
+            boolean on = enablesOrder(wanted, order);
+            if (on == enablesOrder(currentThp, order)) {
                 continue;
             }
             String directory = "/sys/kernel/mm/transparent_hugepage/"
@@ -191,30 +229,36 @@ final class MainFunction {
             // Anonymous memory has no folios of order 1.
             if (order > 1) {
                 String off = order == pmdOrder ? "madvise" : "never";
-                setUnlessPinned(directory + "enabled", on ? "always" : off);
+                addSettingUnlessUsersOwn(directory + "enabled", on ? "always" : off);
             }
             if (program.uses(Arg.MAP)) {
                 String off = order == pmdOrder ? "advise" : "never";
-                setUnlessPinned(directory + "shmem_enabled", on ? "always" : off);
+                addSettingUnlessUsersOwn(directory + "shmem_enabled", on ? "always" : off);
             }
         }
-        thp = wanted;
+        currentThp = wanted;
     }
 
-    private void setUnlessPinned(String path, String value) {
+    /** Adds a write to a sysfs file, unless the user has set that file with {@code --set}. */
+    private void addSettingUnlessUsersOwn(String path, String value) {
         if (cex.settings().stream().noneMatch(setting -> setting.path().equals(path))) {
-            add(set(path, value));
+            add(settingStatement(path, value));
         }
     }
 
-    private static boolean enables(Call call, int order) {
+    private static boolean enablesOrder(Call call, int order) {
         return order == call.get(Arg.ORDER) || call.has(Arg.SMALLER) && order < call.get(Arg.ORDER);
     }
 
+    /**
+     * Adds a call whose result is not the failure. An instruction gets loops over its pages and granules.
+     *
+     * @param succeeds whether an error makes the reproducer report SKIP; if not, errors are ignored
+     */
     private void addCall(Call call, boolean succeeds) throws NoShortForm {
         String code = expression(call);
         if (call.type() == CallType.THP) {
-            setThp(call);
+            addThpSettings(call);
         } else if (INSTRUCTIONS.contains(call.type())) {
             String nesting = "";
             if (call.has(Arg.LEN)) {
@@ -233,26 +277,28 @@ final class MainFunction {
     }
 
     /**
-     * Adds the failing call and its check. The allowed values are complete only for data, tags and VmLck; otherwise
-     * only the recorded value fails.
+     * Adds the failing call and the check of its result. A failure lists all allowed values only for data, tags and
+     * VmLck. An errno or a signal fails the check only if it is the recorded one, and a number of pages only if it errs
+     * in the same direction.
      */
-    private void check(Call call, Mismatch wrong) throws NoShortForm {
+    private void addCheckedCall(Call call, Mismatch wrong) throws NoShortForm {
         long expected = wrong.allowed().get(0);
         if (wrong.kind() == Kind.WRONG_VMLCK) {
-            expect(expression(call), "locked pages", wrong.allowed());
+            addVerdictForValues(expression(call), "locked pages", wrong.allowed());
         } else if (wrong.kind() == Kind.WRONG_RESULT && (wrong.found() < 0 || expected < 0)) {
-            conclude(
-                    "ERROR_OF(" + expression(call) + ")", "errno", error(expected), "value != " + error(wrong.found()));
+            addVerdict(
+                    "ERROR_OF(" + expression(call) + ")", "errno", errnoName(expected), "value != " + errnoName(wrong.found()));
         } else if (wrong.kind() == Kind.WRONG_RESULT && wrong.found() < expected) {
-            conclude(expression(call), "pages", "more than " + wrong.found(), "value > " + wrong.found());
+            addVerdict(expression(call), "pages", "more than " + wrong.found(), "value > " + wrong.found());
         } else if (wrong.kind() == Kind.WRONG_RESULT) {
-            conclude(expression(call), "pages", "at most " + expected, "value <= " + expected);
+            addVerdict(expression(call), "pages", "at most " + expected, "value <= " + expected);
         } else {
-            checkAccess(call, wrong);
+            addCheckedAccess(call, wrong);
         }
     }
 
-    private void checkAccess(Call call, Mismatch wrong) throws NoShortForm {
+    /** Adds a failing access: first to the pages before the wrong one, and then to that page alone, with the check. */
+    private void addCheckedAccess(Call call, Mismatch wrong) throws NoShortForm {
         if (wrong.page() > 0) {
             addCall(call.with(Arg.LEN, wrong.page()), /* succeeds= */ true);
         }
@@ -261,25 +307,26 @@ final class MainFunction {
         if (wrong.kind() != Kind.WRONG_FAULT) {
             boolean tags = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
             Call read = call.type() != CallType.READ ? last : last.as(tags ? CallType.LDG : CallType.LOAD);
-            expect(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
+            addVerdictForValues(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
         } else if (INSTRUCTIONS.contains(call.type())) {
             add("caught = 0;");
             addCall(last, /* succeeds= */ true);
-            conclude(
+            addVerdict(
                     "caught",
                     "signal",
-                    signal(faults[wrong.allowed().get(0).intValue()]),
-                    "value != " + signal(faults[(int) wrong.found()]));
+                    signalName(faults[wrong.allowed().get(0).intValue()]),
+                    "value != " + signalName(faults[(int) wrong.found()]));
         } else {
-            expect(expression(last) + " == -1", "errors", List.of(faults[(int) wrong.found()] == Fault.NONE ? 1L : 0L));
+            // A system call reports a fault as an error. Expect the opposite of what was recorded.
+            addVerdictForValues(expression(last) + " == -1", "errors", List.of(faults[(int) wrong.found()] == Fault.NONE ? 1L : 0L));
         }
     }
 
-    private static String error(long result) {
+    private static String errnoName(long result) {
         return result < 0 ? Errno.text(result).replace("-", "") : "0";
     }
 
-    private static String signal(Fault fault) {
+    private static String signalName(Fault fault) {
         return switch (fault) {
             case NONE -> "0";
             case SIGBUS -> "SIGBUS";
@@ -287,18 +334,24 @@ final class MainFunction {
         };
     }
 
-    private void expect(String code, String label, List<Long> allowed) {
+    /** Adds the last statements, which pass if {@code code} gives one of the allowed values. */
+    private void addVerdictForValues(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        conclude(code, label, values, "value == " + values.replace(" or ", " || value == "));
+        addVerdict(code, label, values, "value == " + values.replace(" or ", " || value == "));
     }
 
     /**
-     * Adds the last statements: evaluate {@code code} as {@code value}, print it, and report whether {@code passes}
-     * holds.
+     * Adds the last statements, which evaluate an expression, print its value and report the result. With injected
+     * failures, a child that passes just exits, so that the next value of fail-nth is tried.
+     *
+     * @param code the C expression, whose result is stored in the variable {@code value}
+     * @param label what the value is, for the message
+     * @param expected the expected value in words, for the message
+     * @param passes a C condition on {@code value}
      */
-    private void conclude(String code, String label, String expected, String passes) {
+    private void addVerdict(String code, String label, String expected, String passes) {
         add("long value = " + code + ";");
-        if (isCheckInjected) {
+        if (checkedCallIsInjected) {
             add("fail_nth(0);");
         }
         lines.add("");
@@ -314,17 +367,24 @@ final class MainFunction {
         lines.add(indent + line);
     }
 
+    /** The C expression that makes a call. */
     private String expression(Call call) throws NoShortForm {
         return CTemplates.fill(CTemplates.of(call).get(0), values(call));
     }
 
-    /** The values of all placeholders for a call. In an access, {@code i} counts pages and {@code g} granules. */
+    /**
+     * Returns the values of all placeholders in the templates for a call. Each argument is a placeholder, and
+     * {@code calls.txt} describes the main other ones. In the loops of an access, {@code i} counts pages and {@code g}
+     * granules.
+     */
     Map<String, Object> values(Call call) {
         Map<String, Object> values = new HashMap<>();
         for (Arg arg : Arg.values()) {
             values.put(arg.text(), (call.type().takes(arg) ? call : program.setup()).get(arg));
         }
+        // The size of one of the program's pages, which is a huge page with hugetlb.
         long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        // {va:a;b} gives a if va is 0, and else b. So this is PAGE(i), or for example PAGE(3 + i).
         String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
 
@@ -339,7 +399,7 @@ final class MainFunction {
         values.put("unit", unit);
         values.put("unit-kb", unit / 1024);
         values.put("spread", unit > 4096 ? 1 : 0);
-        // For the file, and for a copy and a reservation in each process.
+        // The huge pages for the file, and for a copy and a reservation in each process.
         values.put(
                 "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
         values.put("copied", Content.COPIED);
@@ -352,7 +412,10 @@ final class MainFunction {
         return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
     }
 
-    /** With {@code setup tagged=yes}, the calls that the ABI lets take a tagged pointer get one. */
+    /**
+     * The tag in the pointer to a call's range, or 0. With {@code setup tagged=yes}, each call that the ABI allows to
+     * take a tagged pointer gets tag 1, unless it has its own.
+     */
     private int rangeTag(Call call) {
         boolean takesTag = call.type()
                 .text()

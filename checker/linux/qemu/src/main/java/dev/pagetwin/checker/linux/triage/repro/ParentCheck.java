@@ -7,11 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The C that looks for a failure which no call returns: a child makes the calls, and its parent then examines the
- * kernel.
+ * Writes the part of a {@link ShortReproducer} that detects a crash or a leak. No call returns such a failure. So a
+ * child makes the calls, and its parent then looks at the kernel's log or counters. The helper {@code in_child(n)}
+ * forks n children in turn. It returns 1 in each of them, and 0 in the parent once all have ended.
  */
 final class ParentCheck {
-    /** The runs that fill caches, and those over which a leak must then outgrow the per-CPU batches. */
+    /**
+     * The runs that let caches fill, and then the runs over which a leak is measured. It must outgrow the per-CPU
+     * batches.
+     */
     private static final int WARM_UP_RUNS = 20, LEAK_RUNS = 200;
 
     private ParentCheck() {}
@@ -21,22 +25,28 @@ final class ParentCheck {
     }
 
     /**
-     * Returns the first statements of {@code main()}, past which only children get. Empty for a wrong value.
+     * Returns the first statements of {@code main()}. The parent returns in them, and only children go on to make the
+     * calls. Empty for a wrong value, which the process itself checks.
      *
      * @throws NoShortForm if only pagetwin's guest has the counter that leaks
      */
     static List<String> statements(KernelCex cex) throws NoShortForm {
         Failure failure = cex.finding().failure();
         return switch (failure.kind()) {
-            case LEAK -> leak(failure, cex.pageSize());
-            case WARNING -> after(failure, "!warned()");
-            case STALL -> after(failure, "1");
-            case BUG, OOPS, STACK_DUMP, REPORT -> after(failure, "!logged(\"" + logText(failure) + "\")");
+            case LEAK -> leakStatements(failure, cex.pageSize());
+            case WARNING -> crashStatements(failure, "!warned()");
+            // A stalled child never ends, so a parent that gets this far has passed.
+            case STALL -> crashStatements(failure, "1");
+            case BUG, OOPS, STACK_DUMP, REPORT -> crashStatements(failure, "!logged(\"" + logText(failure) + "\")");
             default -> List.of();
         };
     }
 
-    private static List<String> after(Failure crash, String passes) {
+    /**
+     * The statements that run one child, and then report whether the C condition {@code passes} holds. If the crash
+     * needs the read of a counter's file, the parent makes that first.
+     */
+    private static List<String> crashStatements(Failure crash, String passes) {
         String file = crash.counterFile();
         String report = "\treturn report(" + passes + ");";
         return file == null
@@ -44,7 +54,10 @@ final class ParentCheck {
                 : List.of("if (!in_child(1)) {", "\tcounter(\"" + file + "\", \"\");", report, "}");
     }
 
-    /** The part of a failure's subject that the kernel has printed itself, as far as it needs no quoting. */
+    /**
+     * The text to look for in the kernel's log: the start of the failure's subject, as far as the kernel has printed it
+     * and it needs no quoting in C.
+     */
     private static String logText(Failure failure) {
         String printed = failure.subject();
         // A report's message is the kernel's headline, and its subject may go on with words of ours.
@@ -55,7 +68,11 @@ final class ParentCheck {
         return text.isEmpty() ? "Call trace" : text;
     }
 
-    private static List<String> leak(Failure failure, int pageSize) throws NoShortForm {
+    /**
+     * The statements that read the counter after the warm-up runs, and again after the measured runs. They fail if it
+     * has grown by at least half of the recorded leak per run.
+     */
+    private static List<String> leakStatements(Failure failure, int pageSize) throws NoShortForm {
         List<String> lines = new ArrayList<>(List.of(
                 "for (long round = 0, before = 0; !in_child(round ? " + LEAK_RUNS + " : " + WARM_UP_RUNS
                         + "); round++) {",
@@ -74,7 +91,8 @@ final class ParentCheck {
     }
 
     /**
-     * The terms in files that every machine has. The others are small corrections, or belong to the guest's cgroups.
+     * The terms of a leak counter that any machine can read. The others are small corrections, or belong to the cgroups
+     * of our guest.
      */
     private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortForm {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()

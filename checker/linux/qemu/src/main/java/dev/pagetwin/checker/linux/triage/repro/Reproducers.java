@@ -27,11 +27,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Chooses the C reproducer of a failure that a series causes. Nothing that goes wrong here changes a verdict.
+ * Makes the C reproducer for a failure that a patch series causes. It prefers a {@link ShortReproducer}, an ordinary
+ * program, but uses that only after compiling it and seeing it fail with the series and pass without. Otherwise it
+ * falls back to the long {@link CReproducer}. Nothing that goes wrong here changes a verdict.
  *
  * @param scratch a directory for temporary files
+ * @param builder compiles C programs for the guest
  */
 public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
+    /** Matches all of /proc/swaps. Group 1 is the path of the first swap device. */
+    private static final String FIRST_SWAP_DEVICE = "(?s)[^/]*(\\S*).*";
+
     /** The most time slices that a reproducer gets, of about four million instructions each. */
     private static final int MAX_SLICES = 100;
 
@@ -50,37 +56,44 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
      */
     public Reproducer of(KernelCex cex, Runner runner, Runner base) {
         try {
-            ShortReproducer program = ShortReproducer.of(cex, runner);
-            Call setup = cex.finding().program().setup();
-            runner.run(selectSwap(setup));
-            String device = runner.vm().read("/proc/swaps").text().replaceFirst("(?s)[^/]*(\\S*).*", "$1");
-            List<String> arguments = program.argumentsWith(device);
-            Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
-            String output = run(runner, files, setup);
-            boolean stopped = stoppedBy(cex.finding().failure(), output);
-            if (!stopped) {
-                require(KtapResult.NOT_OK, output, "with the patch");
-            }
-            require(KtapResult.OK, run(base, files, setup), "on the base");
-            return new Reproducer(
-                    program.source(),
-                    "It has " + program.source().lines().count()
-                            + " lines, " + (stopped ? "does not end" : "fails")
-                            + " with the patch and passes on the base."
-                            + (arguments.isEmpty()
-                                    ? ""
-                                    : "\nIts arguments in the guest: " + String.join(" ", arguments)));
+            return confirmedShortReproducer(cex, runner, base);
         } catch (NoShortForm e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
-            // A guest may be beyond a reset, and the next failure needs both.
+            // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new ones.
             runner.close();
             base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);
         }
     }
 
-    /** Whether a program has no result, which is how a panic or a stall fails it. */
+    /** Writes the short program, and runs it on both kernels. Throws {@link NoShortForm} unless it tells them apart. */
+    private Reproducer confirmedShortReproducer(KernelCex cex, Runner runner, Runner base) throws NoShortForm {
+        ShortReproducer program = ShortReproducer.of(cex, runner);
+        Call setup = cex.finding().program().setup();
+        runner.run(selectSwap(setup));
+        String device = runner.vm().read("/proc/swaps").text().replaceFirst(FIRST_SWAP_DEVICE, "$1");
+        List<String> arguments = program.argumentsWith(device);
+        Map<String, byte[]> files = compile("reproducer.c", program.source(), arguments);
+
+        String output = run(runner, files, setup);
+        boolean stopped = stoppedBy(cex.finding().failure(), output);
+        if (!stopped) {
+            require(KtapResult.NOT_OK, output, "with the patch");
+        }
+        require(KtapResult.OK, run(base, files, setup), "on the base");
+
+        String note = "It has " + program.source().lines().count() + " lines, " + (stopped ? "does not end" : "fails")
+                + " with the patch and passes on the base.";
+        if (!arguments.isEmpty()) {
+            note += "\nIts arguments in the guest: " + String.join(" ", arguments);
+        }
+        return new Reproducer(program.source(), note);
+    }
+
+    /**
+     * Whether a reproducer has printed no result, and the failure is one that stops the kernel. That counts as failing.
+     */
     static boolean stoppedBy(Failure failure, String output) {
         return failure.source() == Failure.Source.CRASH
                 && failure.kind() != Failure.Kind.WARNING

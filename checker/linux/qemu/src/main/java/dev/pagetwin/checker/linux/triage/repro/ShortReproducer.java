@@ -16,14 +16,31 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A counterexample as an ordinary C program. It prints KTAP, and exits as a selftest does: 0, 1, or 4 for SKIP.
+ * A counterexample as a short, ordinary C program. It prints KTAP, and exits as a kernel selftest does: with 0, 1, or 4
+ * for SKIP.
+ *
+ * <p>{@link MainFunction} and {@link ParentCheck} write the statements. {@link CTemplates} then picks the
+ * <i>helpers</i> that these need from {@code helpers.txt}. Besides definitions, the helpers have marked lines, which
+ * this class moves to their places in the file.
  *
  * @param arguments the command line that lets it configure the system; {@link #DEVICE} stands for the swap device
  */
 record ShortReproducer(String source, List<String> arguments) {
     private static final String DEVICE = "SWAP_DEVICE";
 
-    /** Leaves room for three tabs in 100 columns. */
+    /** Marks a helper's paragraph for the first comment. */
+    private static final String COMMENT_MARK = "-- ";
+
+    /** Marks a helper's statement for the top of {@code main()}. */
+    private static final String MAIN_MARK = "-> ";
+
+    /** Marks a helper's statement for each process that begins the calls. */
+    private static final String PROCESS_MARK = "=> ";
+
+    /** A line of the helpers that goes elsewhere: an include, or one with a mark. */
+    private static final String MOVED_LINE = "(?m)^(#include|->|=>|--) .*\n";
+
+    /** The width of comments and statements. It leaves room for three tabs in 100 columns. */
     private static final int WIDTH = 78;
 
     /**
@@ -46,6 +63,7 @@ record ShortReproducer(String source, List<String> arguments) {
                 main.statements(observations(runner, cex.finding().program()));
         List<String> parent = new ArrayList<>(ParentCheck.statements(cex));
         parent.addAll(main.injectionLoop());
+        // The word "main" selects the helper that every program needs.
         String code = "main\n" + String.join("\n", parent) + "\n" + String.join("\n", statements);
         String helpers = String.join("\n", CTemplates.helpers(code, main.values(setup)));
         List<String> arguments = new ArrayList<>();
@@ -57,7 +75,7 @@ record ShortReproducer(String source, List<String> arguments) {
         }
         String source = heading(cex, helpers, arguments)
                 + includes(helpers)
-                + helpers.replaceAll("(?m)^(#include|->|=>|--) .*\n", "")
+                + helpers.replaceAll(MOVED_LINE, "")
                 + mainFunction(helpers, parent, statements, !arguments.isEmpty());
         return new ShortReproducer(withoutExtraBlankLines(source), arguments);
     }
@@ -74,7 +92,7 @@ record ShortReproducer(String source, List<String> arguments) {
             summary += " It fails by never ending.";
         }
         String usage = "cc -o repro FILE.c && ./repro " + String.join(" ", arguments);
-        return comment(Stream.concat(Stream.of(summary, usage), linesMarked(helpers, "-- ")));
+        return comment(Stream.concat(Stream.of(summary, usage), linesMarked(helpers, COMMENT_MARK)));
     }
 
     private static String includes(String helpers) {
@@ -89,23 +107,26 @@ record ShortReproducer(String source, List<String> arguments) {
     private static String mainFunction(
             String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
         String body = Stream.of(
-                        linesMarked(helpers, "-> "), parent.stream(), linesMarked(helpers, "=> "), statements.stream())
+                        linesMarked(helpers, MAIN_MARK), parent.stream(), linesMarked(helpers, PROCESS_MARK), statements.stream())
                 .flatMap(lines -> lines)
                 .map(line -> wrap("\t" + line).stripTrailing() + "\n")
                 .collect(Collectors.joining());
         return "\nint main(" + (takesArguments ? "int argc, char **argv" : "void") + ")\n{\n" + body + "}\n";
     }
 
+    /** Reduces each run of blank lines to one, and removes those between two {@code #define} lines. */
     private static String withoutExtraBlankLines(String source) {
         return source.replaceAll("\n{3,}", "\n\n").replaceAll("(#define .*\n)\n(?=#define)", "$1");
     }
 
+    /** The command line with the path of the real swap device. */
     List<String> argumentsWith(String device) {
         return arguments.stream()
                 .map(word -> word.equals(DEVICE) ? device : word)
                 .toList();
     }
 
+    /** Runs a program, and returns what its calls have observed. */
     private static List<Observation> observations(Runner runner, Program program) {
         Trace trace = runner.run(program).trace();
         List<Observation> observations = new ArrayList<>();
@@ -132,8 +153,11 @@ record ShortReproducer(String source, List<String> arguments) {
     /** Breaks a long statement between arguments. One with a string stays whole. */
     private static String wrap(String line) {
         int end = line.lastIndexOf(", ", WIDTH) + 1;
-        return line.length() <= WIDTH || end == 0 || line.contains("\"")
-                ? line
-                : line.substring(0, end) + "\n" + wrap(line.replaceFirst("[^\t].*", "     ") + line.substring(end));
+        if (line.length() <= WIDTH || end == 0 || line.contains("\"")) {
+            return line;
+        }
+        // The rest keeps the line's tabs, and is indented further with spaces.
+        String indent = line.replaceFirst("[^\t].*", "     ");
+        return line.substring(0, end) + "\n" + wrap(indent + line.substring(end));
     }
 }

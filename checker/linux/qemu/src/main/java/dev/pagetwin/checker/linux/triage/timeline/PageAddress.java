@@ -9,9 +9,13 @@ import java.util.StringJoiner;
 
 /** A virtual page of a process, numbered as in a program's calls. */
 record PageAddress(int mm, int va) implements Comparable<PageAddress> {
-    /** Stands for the swap slots that have a count or saved tags although no PTE refers to them. Sorts last. */
+    /**
+     * A pseudo-page for the leaked swap slots: those that have a count or saved tags although no PTE refers to them. It
+     * sorts last.
+     */
     static final PageAddress NO_PTE = new PageAddress(Memory.PROCESSES, 0);
 
+    /** A call of this type on this page. */
     Call call(CallType type) {
         return Call.of(type).with(Arg.MM, mm).with(Arg.VA, va);
     }

@@ -20,8 +20,12 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Puts a page into words: those of {@link AbstractPage}, and a few for what that leaves out, such as dirty bits and
- * content.
+ * Describes one page of a real kernel for a {@link StateTable}: a short word for each {@link PageField}, such as
+ * {@code writable}, {@code dirty} or {@code mapcount=2}. Most words are those of {@link AbstractPage}.
+ *
+ * <p>There are two sources. The guest's procfs files and page tables are always available. The {@link GuestState} that
+ * our QEMU plugin reads from the kernel's memory may be missing. So a field has three cases: a word, an empty word for
+ * a flag that is clear, and no entry at all if it could not be read.
  */
 final class PageWords {
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
@@ -30,19 +34,26 @@ final class PageWords {
     /** The guest has fewer swap devices. Higher types are markers, and migration and hwpoison entries. */
     private static final int SWAP_TYPES = 16;
 
-    /** The runs of equal granules that are spelled out. */
+    /** How many runs of equal granules are spelled out in a page's content. */
     private static final int RUNS_SHOWN = 3;
 
-    private final Map<PageField, String> words = blank();
+    private final Map<PageField, String> words = allFieldsClear();
     private final PageState procfs;
+
+    /** From pagemap: the PFN of a present page, or else the swap entry. */
     private final long frameOrEntry;
+
+    /** The order of the mapped folio, as text. */
     private final String order;
     private final AbstractPage page;
 
     /** The plugin's reading, or null if it lacks this page. */
     private final @Nullable GuestState state;
 
-    /** Takes the page that call {@code index} of a program has observed with {@code view=each}. */
+    /**
+     * Takes the page from an {@code observe view=each} call, which is number {@code index} of the program, counted from
+     * 1.
+     */
     PageWords(Program program, Trace trace, int index, int pageSize) {
         Call call = program.calls().get(index - 1);
         int basePage = call.va() << program.setup().get(Arg.HUGETLB);
@@ -65,13 +76,18 @@ final class PageWords {
         return procfs.has("valid") && procfs.has("user");
     }
 
-    /** Returns the words for this page of a VMA. {@code content} is null if it was not read. */
+    /**
+     * Returns the description of this page.
+     *
+     * @param content the page's data and tags; null if they were not read
+     * @param readsSavedTags whether the plugin can read saved tags on this kernel
+     */
     PageReading reading(Vma vma, @Nullable Content content, boolean readsSavedTags) {
         addPte();
         String frame = "";
         String slot = "";
         if (procfs.has("present")) {
-            GuestState.Frame mapped = frame();
+            GuestState.Frame mapped = pluginFrame();
             frame = "0x" + Long.toHexString(frameOrEntry);
             addFolio(mapped);
             addContent(content);
@@ -82,20 +98,23 @@ final class PageWords {
             }
         } else if (isSwapEntry()) {
             slot = swapType() + ":" + (frameOrEntry >> TYPE_BITS);
-            putIfRead(state != null, PageField.EXCLUSIVE_ENTRY, word(Flag.EXCLUSIVE));
+            putIfRead(state != null, PageField.EXCLUSIVE_ENTRY, wordIfSet(Flag.EXCLUSIVE));
             addSlot(state != null, readsSavedTags);
         } else if (vma.fileBacked() && !procfs.has("resident")) {
             // Shmem keeps its swap entries in the page cache, which the plugin does not read.
-            addSlot(false, false);
+            addSlot(/* read= */ false, /* readsSavedTags= */ false);
         }
         return new PageReading(words, frame, slot);
     }
 
-    /** The slots of a state that keep a count or saved tags for no PTE. */
+    /**
+     * Describes the first swap slot that has a count or saved tags although no PTE refers to it. All fields are clear
+     * if there is none.
+     */
     static PageReading leakedSlots(GuestState state, boolean readsSavedTags) {
         List<GuestState.Slot> leaked =
                 state.slots().stream().filter(slot -> isLeaked(slot, state)).toList();
-        Map<PageField, String> words = blank();
+        Map<PageField, String> words = allFieldsClear();
         String name = "";
         if (!leaked.isEmpty()) {
             GuestState.Slot first = leaked.get(0);
@@ -111,11 +130,11 @@ final class PageWords {
 
     private static boolean isLeaked(GuestState.Slot slot, GuestState state) {
         boolean inPte = state.mappings().stream().anyMatch(mapping -> mapping.slot() == slot.entry());
-        return !inPte
-                && (slot.use() == GuestState.Use.COUNTED || slot.use() == GuestState.Use.FREE && slot.savedTags());
+        boolean isFreeWithTags = slot.use() == GuestState.Use.FREE && slot.savedTags();
+        return !inPte && (slot.use() == GuestState.Use.COUNTED || isFreeWithTags);
     }
 
-    private static Map<PageField, String> blank() {
+    private static Map<PageField, String> allFieldsClear() {
         Map<PageField, String> words = new EnumMap<>(PageField.class);
         for (PageField field : PageField.values()) {
             words.put(field, "");
@@ -125,18 +144,24 @@ final class PageWords {
 
     private void addPte() {
         boolean marker = page.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
-        words.put(PageField.ENTRY, marker ? "non-swap-entry" : page.words().get(0));
-        words.put(PageField.BLOCK, procfs.has("cont") && !procfs.has("block") ? "contpte" : word(Flag.PMD));
-        words.put(PageField.TAGGED_PTE, word(Flag.TAGGED_PTE));
+        words.put(PageField.ENTRY, marker ? "non-swap-entry" : entryWord());
+        words.put(PageField.BLOCK, procfs.has("cont") && !procfs.has("block") ? "contpte" : wordIfSet(Flag.PMD));
+        words.put(PageField.TAGGED_PTE, wordIfSet(Flag.TAGGED_PTE));
         boolean hardwareDirty = procfs.has("write") && !procfs.has("read-only");
         words.put(PageField.DIRTY_PTE, hardwareDirty || procfs.has("sw-dirty") ? "dirty" : "");
         words.put(PageField.OLD, procfs.has("valid") && !procfs.has("young") ? "old" : "");
-        words.put(PageField.UFFD_WP, bit("uffd-wp"));
-        words.put(
-                PageField.BACKING,
-                page.folio() == AbstractPage.Backing.NO_FOLIO
-                        ? ""
-                        : page.words().get(1));
+        words.put(PageField.UFFD_WP, procfsFlag("uffd-wp"));
+        words.put(PageField.BACKING, page.folio() == AbstractPage.Backing.NO_FOLIO ? "" : folioWord());
+    }
+
+    /** The kind of PTE, such as {@code writable}. */
+    private String entryWord() {
+        return page.words().get(0);
+    }
+
+    /** The kind of folio, as the model names it. */
+    private String folioWord() {
+        return page.words().get(1);
     }
 
     private void addFolio(GuestState.@Nullable Frame frame) {
@@ -145,16 +170,18 @@ final class PageWords {
         }
         words.put(PageField.BACKING, backing(frame));
         words.put(PageField.ORDER, page.has(Flag.LARGE) ? "order=" + order : "");
-        putIfRead(frame != null, PageField.EXCLUSIVE_PAGE, word(Flag.EXCLUSIVE));
+        putIfRead(frame != null, PageField.EXCLUSIVE_PAGE, wordIfSet(Flag.EXCLUSIVE));
         // For a tail page, kpageflags may have the flag of the head.
-        putIfRead(frame != null || !procfs.has("tail"), PageField.MTE_TAGGED, word(Flag.MTE_TAGGED));
-        words.put(PageField.DIRTY_FOLIO, bit("dirty"));
-        words.put(PageField.MLOCKED, bit("mlocked"));
+        putIfRead(frame != null || !procfs.has("tail"), PageField.MTE_TAGGED, wordIfSet(Flag.MTE_TAGGED));
+        words.put(PageField.DIRTY_FOLIO, procfsFlag("dirty"));
+        words.put(PageField.MLOCKED, procfsFlag("mlocked"));
         words.put(PageField.SWAP_CACHE, procfs.has("swapcache") ? Flag.SWAP_CACHE.text() : "");
         words.put(PageField.MAPCOUNT, "mapcount=" + page.mapcount());
     }
 
-    /** A kernel has more kinds of folio than the model, and a wrong one may map a page that it has freed. */
+    /**
+     * The kind of folio. A kernel has more kinds than the model, and a buggy one may even map a page that it has freed.
+     */
     private String backing(GuestState.@Nullable Frame frame) {
         if (frame != null && frame.is(GuestState.Flag.FREE)) {
             return "free";
@@ -165,12 +192,12 @@ final class PageWords {
         if (procfs.has("special")) {
             return "special";
         }
-        return procfs.has("anon") || procfs.has("swapbacked") ? page.words().get(1) : "file";
+        return procfs.has("anon") || procfs.has("swapbacked") ? folioWord() : "file";
     }
 
     private void addSlot(boolean read, boolean readsSavedTags) {
         putIfRead(read, PageField.SWAP_COUNT, "swap-count=" + page.swapCount());
-        putIfRead(read && readsSavedTags, PageField.SAVED_TAGS, word(Flag.SAVED_TAGS));
+        putIfRead(read && readsSavedTags, PageField.SAVED_TAGS, wordIfSet(Flag.SAVED_TAGS));
     }
 
     private void addContent(@Nullable Content content) {
@@ -183,7 +210,10 @@ final class PageWords {
         words.put(PageField.DATA, "data=" + values(content, Content.Field.DATA));
     }
 
-    /** The values of all granules, such as {@code 7*2,1,0...}. After the first few runs, a hash stands for the rest. */
+    /**
+     * Formats the data or tags of all granules as runs. For example, {@code 7*2,1,0...} is 7 in two granules, 1 in the
+     * next, and 0 up to the end. After the first few runs, a hash stands for the rest.
+     */
     static String values(Content content, Content.Field field) {
         List<String> runs = new ArrayList<>();
         int start = 0;
@@ -206,7 +236,8 @@ final class PageWords {
                 + Integer.toHexString(runs.toString().hashCode());
     }
 
-    private GuestState.@Nullable Frame frame() {
+    /** The page's frame as the plugin has read it, or null. */
+    private GuestState.@Nullable Frame pluginFrame() {
         return state == null
                 ? null
                 : state.frames().stream()
@@ -223,14 +254,15 @@ final class PageWords {
         return frameOrEntry % (1 << TYPE_BITS);
     }
 
-    private String word(Flag flag) {
+    private String wordIfSet(Flag flag) {
         return page.has(flag) ? flag.text() : "";
     }
 
-    private String bit(String name) {
+    private String procfsFlag(String name) {
         return procfs.has(name) ? name : "";
     }
 
+    /** Sets a field if it was read, and otherwise marks it as unread. */
     private void putIfRead(boolean read, PageField field, String word) {
         if (read) {
             words.put(field, word);

@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Which pages of a failing program are read, and when. The limits keep a long program or a THP from delaying the
- * report.
+ * Chooses which pages of a failing program a {@link TimelineReader} reads, and after which steps. Each reading costs a
+ * run, so a long program is read only in its last steps, and a large mapping only in its most telling pages.
  *
  * @param pages ascending; they are read in every process
  * @param partial whether a mapped page or an early call is left out
  * @param notes what is left out
+ * @param pauses the steps after which the pages are read
+ * @param readsContent whether data and tags are read too
  */
 record ReadingPlan(
         Finding finding,
@@ -33,7 +35,13 @@ record ReadingPlan(
     /** Two contpte blocks of 4K pages. */
     private static final int MAX_PAGES = 32;
 
-    /** The end of a step, which has the calls {@code first} to {@code last}, counted from 1, and leaves these VMAs. */
+    /**
+     * A point at which the program is paused for a reading: the end of a step.
+     *
+     * @param first the step's first call, counted from 1
+     * @param last its last call, which differs from the first in a race
+     * @param memory the VMAs after the step
+     */
     record Pause(int first, int last, Memory memory) {
         boolean has(int call) {
             return first <= call && call <= last;
@@ -47,7 +55,7 @@ record ReadingPlan(
         boolean partial = pages.size() > MAX_PAGES || pauses.size() > MAX_PAUSES;
         if (pages.size() > MAX_PAGES) {
             int mapped = pages.size();
-            pages = namedPages(finding).stream()
+            pages = pagesByRelevance(finding).stream()
                     .filter(pages::contains)
                     .limit(MAX_PAGES)
                     .sorted()
@@ -80,6 +88,9 @@ record ReadingPlan(
         return addresses;
     }
 
+    /**
+     * A pause after each step up to the failing one, or up to the first whose effect the specification cannot predict.
+     */
     private static List<Pause> pausesUntilFailure(Finding finding) {
         List<Pause> pauses = new ArrayList<>();
         Memory memory = Memory.initial(finding.program().setup());
@@ -117,9 +128,10 @@ record ReadingPlan(
     }
 
     /**
-     * The page with the wrong value, and then those on both sides of each range's ends, from the last call backwards.
+     * The most telling pages, best first: the page with the wrong value, and then the pages on both sides of the ends
+     * of each call's range, from the last call backwards.
      */
-    private static Set<Integer> namedPages(Finding finding) {
+    private static Set<Integer> pagesByRelevance(Finding finding) {
         List<Call> calls = finding.program().calls();
         Set<Integer> pages = new LinkedHashSet<>();
         Violation.Mismatch wrong = finding.failure().mismatch();
@@ -138,7 +150,8 @@ record ReadingPlan(
     }
 
     /**
-     * The address of a page, and those from which the earlier calls may have moved it. It can have been damaged at any.
+     * A page's address, and the addresses from which the earlier calls may have moved it. It can have been damaged at
+     * any of them.
      */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));

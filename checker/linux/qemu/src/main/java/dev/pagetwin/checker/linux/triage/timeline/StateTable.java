@@ -20,10 +20,15 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The PTE, folio, swap slot, saved tags and content of a failing program's pages after each step.
+ * The table that explains a failure: the PTE, folio, swap slot, saved tags and content of the program's pages after
+ * each step, on the patched kernel and on its base, the kernel without the patch. A step is one call, or calls that
+ * race.
  *
- * @param steps by the number of a step's last call; a step that was not read is missing. A step has rows for the pages
- *     that it has changed. The last one has rows for all pages in use.
+ * <p>{@link #read} gets a {@link Timeline} from each kernel and merges them into rows. The other methods summarize, as
+ * text, where the two kernels differ.
+ *
+ * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
+ *     changed, and the last step for all pages in use. A step that was not read is missing.
  * @param partial whether the program has more pages or calls than are read
  * @param gap a sentence that says from which call on a kernel could not be read; empty if each was read to the end
  * @param notes sentences on what was not read, and why
@@ -36,7 +41,8 @@ public record StateTable(
     private static final int MAX_DIFFERENCES = 8;
 
     /**
-     * Pages of one process that are alike but for their frames and slots. The readings are those of the first.
+     * One row: the pages of one process that differ only in their frames and slots. The readings are those of the first
+     * page.
      *
      * @param pages such as {@code mm=A va=0-3}
      */
@@ -46,10 +52,10 @@ public record StateTable(
         }
     }
 
-    /** What the pages of a row have in common. */
+    /** The key by which pages are grouped into rows. */
     private record Likeness(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
-    /** The fields in which a row differs after a call, in words for each kernel. */
+    /** The fields in which a row differs after a call, as each kernel has them. */
     private record Difference(int call, String pages, String base, String patch) {
         List<String> lines(String heading) {
             List<String> lines = new ArrayList<>(Wrap.words(heading, "after call " + call + ", in " + pages, WIDTH));
@@ -76,34 +82,41 @@ public record StateTable(
         ReadingPlan plan = ReadingPlan.of(finding);
         Failure failure = finding.failure();
         int stallingCall = failure.kind() == Failure.Kind.STALL ? failure.call() : 0;
-        Timeline ofTested = new TimelineReader(plan, savedAfter, tested).read(stallingCall, stop);
-        Timeline ofBase = base == null ? Timeline.NONE : new TimelineReader(plan, savedAfter, base).read(0, stop);
-        Timeline ofReleased = base == null ? ofTested : ofBase;
-        if (ofReleased.sensitive()) {
+        Timeline testedTimeline = new TimelineReader(plan, savedAfter, tested).read(stallingCall, stop);
+        Timeline baseTimeline = base == null ? Timeline.NONE : new TimelineReader(plan, savedAfter, base).read(0, stop);
+        // Without a base, the tested kernel itself may be a released one.
+        Timeline released = base == null ? testedTimeline : baseTimeline;
+        if (released.sensitive()) {
             return unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
         }
+        SortedMap<Integer, List<PageRow>> steps = rowsByStep(plan, baseTimeline, testedTimeline);
+        List<String> notes = new ArrayList<>(plan.notes());
+        notes.addAll(base == null ? testedTimeline.notes() : mergeNotes(baseTimeline.notes(), testedTimeline.notes()));
+        String gap = base == null
+                ? describeGap("kernel", testedTimeline, plan)
+                : (describeGap("patched kernel", testedTimeline, plan) + " " + describeGap("base", baseTimeline, plan)).strip();
+        return new StateTable(steps, base != null, plan.partial(), gap, notes);
+    }
+
+    /** Merges two timelines. A page gets a row in a step if it has changed on either kernel. */
+    private static SortedMap<Integer, List<PageRow>> rowsByStep(ReadingPlan plan, Timeline base, Timeline tested) {
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = 0;
         for (Pause pause : plan.pauses()) {
             int call = pause.last();
-            if (ofTested.steps().containsKey(call) || ofBase.steps().containsKey(call)) {
-                boolean last =
-                        call == plan.pauses().get(plan.pauses().size() - 1).last();
-                SortedSet<PageAddress> shown = changedPages(ofTested, previous, call, last);
-                shown.addAll(changedPages(ofBase, previous, call, last));
-                steps.put(call, rows(shown, ofBase.after(call), ofTested.after(call)));
+            if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
+                boolean isLastStep = call == plan.pauses().get(plan.pauses().size() - 1).last();
+                SortedSet<PageAddress> shown = changedPages(tested, previous, call, isLastStep);
+                shown.addAll(changedPages(base, previous, call, isLastStep));
+                steps.put(call, rows(shown, base.after(call), tested.after(call)));
             }
             previous = call;
         }
-        List<String> notes = new ArrayList<>(plan.notes());
-        notes.addAll(base == null ? ofTested.notes() : attributed(ofBase.notes(), ofTested.notes()));
-        String gap = base == null
-                ? gap("kernel", ofTested, plan)
-                : (gap("patched kernel", ofTested, plan) + " " + gap("base", ofBase, plan)).strip();
-        return new StateTable(steps, base != null, plan.partial(), gap, notes);
+        return steps;
     }
 
-    private static String gap(String kernel, Timeline timeline, ReadingPlan plan) {
+    /** A sentence that says from which call on a kernel could not be read; empty if it was read to the end. */
+    private static String describeGap(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
             if (!timeline.steps().containsKey(pause.last())) {
                 return "The " + kernel + " could not be read from call " + pause.first() + " on.";
@@ -112,42 +125,47 @@ public record StateTable(
         return "";
     }
 
-    /** The pages that a step has changed, and with {@code allInUse} also the others that are not vacant. */
+    /**
+     * The pages that have changed between two calls. With {@code allInUse}, also the unchanged ones that are not
+     * <i>vacant</i>, that is, which have a PTE, folio or slot.
+     */
     private static SortedSet<PageAddress> changedPages(Timeline timeline, int previous, int call, boolean allInUse) {
         SortedSet<PageAddress> changed = new TreeSet<>();
         timeline.after(call).forEach((address, now) -> {
             PageReading before = timeline.after(previous).getOrDefault(address, PageReading.UNREAD);
-            // A leaked slot that a later state lacks may only be out of its sight.
-            boolean vacated = !before.isVacant() && !address.equals(PageAddress.NO_PTE);
-            if (now.isVacant() ? vacated : allInUse || !now.equals(before)) {
+            // The plugin may simply lose sight of a leaked slot, so its disappearance is no change.
+            boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.NO_PTE);
+            boolean isShown = now.isVacant() ? wasInUse : allInUse || !now.equals(before);
+            if (isShown) {
                 changed.add(address);
             }
         });
         return changed;
     }
 
+    /** Groups the pages into rows of equal ones. */
     private static List<PageRow> rows(
             SortedSet<PageAddress> shown, Map<PageAddress, PageReading> base, Map<PageAddress, PageReading> tested) {
         Map<Likeness, List<PageAddress>> groups = new LinkedHashMap<>();
         for (PageAddress address : shown) {
             Likeness likeness = new Likeness(
-                    address.mm(), at(base, address).words(), at(tested, address).words());
+                    address.mm(), readingOf(base, address).words(), readingOf(tested, address).words());
             groups.computeIfAbsent(likeness, unused -> new ArrayList<>()).add(address);
         }
         return groups.values().stream()
-                .map(pages -> new PageRow(PageAddress.text(pages), at(base, pages.get(0)), at(tested, pages.get(0))))
+                .map(pages -> new PageRow(PageAddress.text(pages), readingOf(base, pages.get(0)), readingOf(tested, pages.get(0))))
                 .toList();
     }
 
-    private static PageReading at(Map<PageAddress, PageReading> pages, PageAddress address) {
+    private static PageReading readingOf(Map<PageAddress, PageReading> pages, PageAddress address) {
         return pages.getOrDefault(address, PageReading.UNREAD);
     }
 
     /** The notes of both kernels. One that holds for only one kernel names it. */
-    private static Set<String> attributed(List<String> ofBase, List<String> ofPatched) {
+    private static Set<String> mergeNotes(List<String> baseNotes, List<String> patchedNotes) {
         Set<String> notes = new LinkedHashSet<>();
-        ofBase.forEach(note -> notes.add(ofPatched.contains(note) ? note : "Base: " + note));
-        ofPatched.forEach(note -> notes.add(ofBase.contains(note) ? note : "Patch: " + note));
+        baseNotes.forEach(note -> notes.add(patchedNotes.contains(note) ? note : "Base: " + note));
+        patchedNotes.forEach(note -> notes.add(baseNotes.contains(note) ? note : "Patch: " + note));
         return notes;
     }
 
@@ -224,9 +242,10 @@ public record StateTable(
             } else if (own.isEmpty()) {
                 text.add(group.title() + " without " + words(other, differing));
             } else {
-                boolean ambiguous =
+                // The words of the other groups, such as "data=1", say by themselves what they are about.
+                boolean needsGroupTitle =
                         group == PageField.Group.PTE || group == PageField.Group.FOLIO || group == PageField.Group.SLOT;
-                text.add(ambiguous ? group.title() + " " + own : own);
+                text.add(needsGroupTitle ? group.title() + " " + own : own);
             }
         }
         return text.toString();

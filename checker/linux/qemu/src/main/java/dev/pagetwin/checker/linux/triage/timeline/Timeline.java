@@ -4,11 +4,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The pages of one kernel after each step of a program.
+ * The pages of one kernel after each step of a program, as {@link TimelineReader} has read them.
  *
  * @param steps by the number of a step's last call. A step that was not read is missing.
  * @param notes why something was not read
- * @param sensitive whether the kernel stopped, or a page held a value that may be another owner's
+ * @param sensitive whether the pages must not be shown for a released kernel: it panicked or stalled, or a page held a
+ *     value that may be another owner's
  */
 record Timeline(Map<Integer, Map<PageAddress, PageReading>> steps, List<String> notes, boolean sensitive) {
     static final Timeline NONE = new Timeline(Map.of(), List.of(), false);

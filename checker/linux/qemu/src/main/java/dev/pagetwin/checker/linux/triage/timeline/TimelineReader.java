@@ -25,23 +25,30 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Reads a {@link Timeline}. Looking at pages takes guest time and makes PTEs young, which could move a race or hide the
- * bug. So each step has a run of its own, which is exactly the failing run up to that step, and is dropped after the
- * reading.
+ * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step.
+ *
+ * <p>Looking at pages takes guest time and makes PTEs young, which could shift a race or hide the bug. So each step
+ * gets a run of its own. That run is exactly the failing one up to the step. It then makes <i>probes</i>, calls that
+ * observe and read the pages, and is discarded.
  *
  * <p>The runs bypass the runner's oracles, and count towards neither a budget nor the coverage.
  */
 final class TimelineReader {
     private final ReadingPlan plan;
     private final Program program;
+
+    /**
+     * The number of calls before the snapshot from which the failing run has started; 0 if it ran from its beginning.
+     */
     private final int savedAfter;
     private final ShownKernel kernel;
     private final Map<Integer, Map<PageAddress, PageReading>> steps = new HashMap<>();
     private final List<String> notes = new ArrayList<>();
 
     /** The last calls of the steps after which the plugin has read nothing. */
-    private final SortedSet<Integer> withoutState = new TreeSet<>();
+    private final SortedSet<Integer> stepsWithoutState = new TreeSet<>();
 
+    /** See {@link Timeline#sensitive}. */
     private boolean sensitive;
 
     TimelineReader(ReadingPlan plan, int savedAfter, ShownKernel kernel) {
@@ -52,8 +59,9 @@ final class TimelineReader {
     }
 
     /**
-     * Reads as many steps as it can. {@code stallingCall} is known not to return, which is slow to find out again; or
-     * it is 0.
+     * Reads as many steps as it can.
+     *
+     * @param stallingCall a call that is known never to return, and is not run since that is slow; or 0
      */
     Timeline read(int stallingCall, Stop stop) {
         Runner runner = kernel.runner();
@@ -77,7 +85,7 @@ final class TimelineReader {
         }
         List<Program> earlier = plan.finding().earlier();
         if (!earlier.isEmpty()) {
-            earlier.forEach(before -> vm.run(before, false));
+            earlier.forEach(before -> vm.run(before, /* profile= */ false));
             vm.save();
         }
         boolean needsSnapshot = savedAfter > 0;
@@ -99,7 +107,10 @@ final class TimelineReader {
         }
     }
 
-    /** With the same delay, a race can end differently in a run that starts from a snapshot. */
+    /**
+     * Takes a snapshot at the same call as the failing run did. Starting from a snapshot can change how a race ends,
+     * even with the same delay.
+     */
     private void saveAsTheFailingRunDid(Vm vm) {
         vm.restore();
         if (vm.runTo(program, savedAfter, /* profile= */ false).end() == Trace.End.PAUSED) {
@@ -117,15 +128,16 @@ final class TimelineReader {
     }
 
     /**
-     * Observes all pages, and only then loads from those that are mapped. Returns {@code PAUSED} if the step was read.
+     * Runs the program to the end of a step, and records its pages. All pages are observed before any content is read,
+     * since a read changes them. Returns {@code PAUSED} on success, and otherwise how the run has ended.
      */
     private Trace.End readStep(Vm vm, Pause pause) {
         List<PageAddress> addresses = plan.addresses(pause);
         List<Call> probes = new ArrayList<>();
         addresses.forEach(address -> probes.add(address.call(CallType.OBSERVE).with(Arg.VIEW, "each")));
-        Program observing = inserted(probes, pause);
+        Program observing = withProbesAfter(probes, pause);
         vm.restore();
-        Trace trace = vm.runTo(observing, pause.last() + probes.size(), false);
+        Trace trace = vm.runTo(observing, pause.last() + probes.size(), /* profile= */ false);
         if (trace.end() != Trace.End.PAUSED) {
             return trace.end();
         }
@@ -134,7 +146,7 @@ final class TimelineReader {
             int call = pause.last() + observed.size() + 1;
             observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
             if (!trace.states().containsKey(call)) {
-                withoutState.add(pause.last());
+                stepsWithoutState.add(pause.last());
             }
         }
         Map<PageAddress, Content> contents = readContents(vm, pause, probes, observed);
@@ -143,7 +155,8 @@ final class TimelineReader {
             Vma vma = pause.memory().vma(address.mm(), address.va());
             pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
         });
-        // Only the step's own state has the slots that its range had before.
+        // Look for leaked slots in the state after the step itself. Only that has the slots which its range used
+        // before.
         GuestState state = trace.states().get(pause.first());
         if (state != null) {
             pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
@@ -152,6 +165,7 @@ final class TimelineReader {
         return Trace.End.PAUSED;
     }
 
+    /** Continues the paused run with reads of the pages that need no fault. Notes if a value may be another owner's. */
     private Map<PageAddress, Content> readContents(
             Vm vm, Pause pause, List<Call> observations, Map<PageAddress, PageWords> observed) {
         List<Call> probes = new ArrayList<>(observations);
@@ -166,8 +180,8 @@ final class TimelineReader {
         if (callNumbers.isEmpty() || !plan.readsContent()) {
             return Map.of();
         }
-        Program reading = inserted(probes, pause);
-        Trace trace = vm.runTo(reading, pause.last() + probes.size(), false);
+        Program reading = withProbesAfter(probes, pause);
+        Trace trace = vm.runTo(reading, pause.last() + probes.size(), /* profile= */ false);
         Failure wrong = new Outcome(reading, trace, 0, List.of(), null).observed(vm.pageSize());
         sensitive |= wrong != null && wrong.sensitive();
         Map<PageAddress, Content> contents = new HashMap<>();
@@ -182,13 +196,17 @@ final class TimelineReader {
         return contents;
     }
 
-    /** The later calls never run. They stay because the executor starts a program differently if it has a race. */
-    private Program inserted(List<Call> probes, Pause pause) {
+    /**
+     * Inserts probes into the program after a step. The later calls never run, but must stay: the executor starts a
+     * program differently if it contains a race.
+     */
+    private Program withProbesAfter(List<Call> probes, Pause pause) {
         List<Call> calls = new ArrayList<>(program.calls());
         calls.addAll(pause.last(), probes);
         return new Program(program.setup(), calls);
     }
 
+    /** Adds a note on the fields that the plugin could not read, and why. */
     private void explainUnreadFields() {
         if (steps.isEmpty()) {
             return;
@@ -197,9 +215,9 @@ final class TimelineReader {
         if (program.setup().has(Arg.CPUS)) {
             notes.add(unread + ": the second CPU could be changing them.");
         } else if (!kernel.isFullyReadable()) {
-            notes.add((withoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
-        } else if (!withoutState.isEmpty()) {
-            notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(withoutState))
+            notes.add((stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
+        } else if (!stepsWithoutState.isEmpty()) {
+            notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsWithoutState))
                     + ": the kernel was still at work on user memory.");
         }
     }
