@@ -15,23 +15,41 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The outcome that the specification allows for a step that the implementation has just run. Where it allows several,
- * this is the one that the implementation has taken.
+ * The outcome that the specification allows for a step that the implementation has just run. The {@link StepChecker}
+ * compares the implementation with this outcome.
  *
- * @param byChoice whether the design has chosen another result than the reference would
- * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit of
- *     this one
+ * <p>Most steps have exactly one allowed outcome. There are two exceptions, in which this class picks the one that the
+ * implementation has taken:
+ *
+ * <ul>
+ *   <li>A design may have a choice of results; see {@link Refinement}.
+ *   <li>Another CPU may access a page during the step, so that hardware sets the young or dirty bit of its PTE. The
+ *       access may then take effect before or after the step.
+ * </ul>
+ *
+ * @param outcome the specification's result and the state after the step
+ * @param byChoice whether the design has chosen another result than the reference implementation would
+ * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit that
+ *     {@code outcome} has
  */
 record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
-    /** Takes the step in the specification. {@code answer} is the implementation's result. */
+    /**
+     * Takes the step in the specification, and picks the outcome to compare with.
+     *
+     * @param before the specification's state before the step
+     * @param answer the result that the implementation has returned
+     */
     static Allowed of(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
-        HardwareEvent.Marked mark = impl.log().mark();
+        HardwareEvent.Marked hardwareUpdate = impl.log().mark();
         PteRace access = Raced.accessDuring(op);
-        if (access != null && mark != null) {
+        if (access != null && hardwareUpdate != null) {
             Function<Machine, Outcome> step =
                     state -> withoutRace(op, state, answer, compare).outcome();
-            List<Outcome> orders = new ArrayList<>(access.outcomes(before, mark.contiguous(), step));
-            if (mark.dirty() && !mark.contiguous() && wasFolded(access, impl.events())) {
+            List<Outcome> orders = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), step));
+            // A store has hit a contpte block while the step was unfolding it. The dirty bit may then have spread to
+            // other PTEs of the block.
+            boolean storedDuringUnfold = hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && wasFolded(access, impl.events());
+            if (storedDuringUnfold) {
                 orders.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
             }
             return ofRace(access, answer, impl, orders);
@@ -59,6 +77,7 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
         return new Allowed(outcome, /* byChoice= */ false, /* lostDirtyBit= */ false);
     }
 
+    /** The outcome of the step alone. If the comparison permits choices, it follows the implementation's result. */
     private static Allowed withoutRace(Op op, Machine before, Result answer, Compare compare) {
         Outcome specified = op.apply(before);
         if (!compare.refines() || answer.equals(specified.result())) {
@@ -68,22 +87,25 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     }
 
     /**
-     * The order of step and access that the implementation has taken, or else the one that shows best what it lacks.
+     * Picks among the outcomes of a race the one that the implementation has reached. If it has reached none, the step
+     * will fail, and the outcome only serves the report: preferably one that shows a lost dirty bit, else the first.
+     *
+     * @param orders one outcome for each order in which the step and the access may take effect
      */
     private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> orders) {
-        Outcome dirtier = null;
+        Outcome withLostDirtyBit = null;
         for (Outcome order : orders) {
             Machine actual = impl.machine(order.machine());
             if (order.result().equals(answer) && Refinement.brokenBy(order.machine(), actual) == null) {
                 return exactly(order);
             }
-            if (dirtier == null && access.lacksDirtyBit(actual, order.machine())) {
-                dirtier = order;
+            if (withLostDirtyBit == null && access.lacksDirtyBit(actual, order.machine())) {
+                withLostDirtyBit = order;
             }
         }
-        return dirtier == null
+        return withLostDirtyBit == null
                 ? exactly(orders.get(0))
-                : new Allowed(dirtier, /* byChoice= */ false, /* lostDirtyBit= */ true);
+                : new Allowed(withLostDirtyBit, /* byChoice= */ false, /* lostDirtyBit= */ true);
     }
 
     Result result() {

@@ -11,8 +11,11 @@ import dev.pagetwin.spec.state.Id;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Binds a kind of operation to the {@link Kernel} method of the same name: {@code Reclaim.Unmap} to {@code
- * kernel.reclaim.unmap}, {@code Mmap} to {@code kernel.mmap.mmap}. {@code BindingCompiler} writes the subclasses.
+ * Calls the implementation's method for one kind of the specification's operations.
+ *
+ * <p>The method is found by name, through a field of {@link Kernel}: the operation {@code Reclaim.Unmap} is bound to
+ * {@code kernel.reclaim.unmap}, and {@code Mmap} to {@code kernel.mmap.mmap}. For speed, {@code BindingCompiler}
+ * generates a subclass for each kind at run time.
  */
 public abstract class Binding {
     private static final ClassValue<Binding> BY_TYPE = new ClassValue<>() {
@@ -39,7 +42,7 @@ public abstract class Binding {
         return call(kernel, Raced.without(op));
     }
 
-    /** {@link #ask} without a new limit for the {@link HangDetector}. */
+    /** Calls the method. Unlike {@link #ask}, this does not restart the {@link HangDetector}. */
     abstract long call(Kernel kernel, Op op);
 
     /**
@@ -51,20 +54,24 @@ public abstract class Binding {
      */
     abstract boolean rejectsAlike(Kernel kernel, Op[] ops, int from, int to, Machine spec, int[] reasons);
 
-    // ---- for the subclasses
+    // ---- conversions that the generated subclasses call
 
+    /** The ordinal of a rejection, or {@link QuickChecks#ENABLED} if there is none. */
     static int ordinal(@Nullable Rejection reason) {
         return reason == null ? QuickChecks.ENABLED : reason.ordinal();
     }
 
+    /** Converts an allocation argument for a method that only asks whether the allocation is to fail. */
     static boolean fails(Op.Alloc alloc) {
         return alloc.injects();
     }
 
+    /** Converts an allocation argument for a method that allocates several times. */
     static FailNth failNth(Op.Alloc alloc) {
         return alloc.injects() ? new FailNth(alloc.nth(), alloc.lasting()) : FailNth.NEVER;
     }
 
+    /** Converts the id of a process, page or slot to the number that the implementation uses. */
     static int index(@Nullable Id id) {
         return id == null ? Kernel.NONE : id.index();
     }

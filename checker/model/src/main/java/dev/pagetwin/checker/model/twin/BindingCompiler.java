@@ -20,37 +20,59 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Writes the {@link Binding} of one kind of operation. An exhaustive search tries every operation in every state, and
- * most are rejected in less time than an indirect call takes. In a class of its own, each kind has only direct calls.
+ * Generates the {@link Binding} subclass for one kind of operation, as bytecode written with the ASM library.
+ *
+ * <p>The reason is speed. An exhaustive search tries every operation in every state, and most are rejected in less time
+ * than a reflective or virtual call takes. In a class of its own, each kind has only direct calls. For {@code Zap}, the
+ * generated class amounts to this:
+ *
+ * <pre>
+ * long call(Kernel kernel, Op op) {
+ *     return kernel.zap.zap(index(((Zap) op).mm()));
+ * }
+ * boolean rejectsAlike(...) {
+ *     // A loop over the operations; the comments in writeRejectsAlike() give it as Java.
+ * }
+ * </pre>
  */
 final class BindingCompiler {
     private static final String BINDING = Type.getInternalName(Binding.class);
+
+    /** The local variable slot of {@code this} in each generated method. */
     private static final int THIS = 0;
+
+    /** The local variable slot of the first parameter, which is the kernel. */
     private static final int KERNEL = 1;
 
-    private final Class<?> type;
+    /** The record class of the operation, such as {@code Reclaim.Unmap}. */
+    private final Class<?> opClass;
+
     private final ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_FRAMES);
 
-    private BindingCompiler(Class<?> type) {
-        this.type = type;
+    private BindingCompiler(Class<?> opClass) {
+        this.opClass = opClass;
     }
 
-    /** @throws IllegalStateException if the operation has no matching method */
-    static Binding compile(Class<?> type) {
+    /**
+     * Generates and instantiates the binding for an operation's class.
+     *
+     * @throws IllegalStateException if the operation has no matching method
+     */
+    static Binding compile(Class<?> opClass) {
         try {
             Class<?> compiled = MethodHandles.lookup()
-                    .defineHiddenClass(new BindingCompiler(type).classFile(), true)
+                    .defineHiddenClass(new BindingCompiler(opClass).classFile(), true)
                     .lookupClass();
             return (Binding) compiled.getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(
-                    type.getName() + " has no counterpart in KernelPaths: " + e.getMessage(), e);
+                    opClass.getName() + " has no counterpart in KernelPaths: " + e.getMessage(), e);
         }
     }
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no interfaces
     private byte[] classFile() throws ReflectiveOperationException {
-        writer.visit(Opcodes.V17, Opcodes.ACC_FINAL, BINDING + "Of" + type.getSimpleName(), null, BINDING, null);
+        writer.visit(Opcodes.V17, Opcodes.ACC_FINAL, BINDING + "Of" + opClass.getSimpleName(), null, BINDING, null);
         writeConstructor();
         writeCall();
         writeRejectsAlike();
@@ -58,16 +80,18 @@ final class BindingCompiler {
     }
 
     private void writeConstructor() {
-        MethodVisitor code = method("<init>", "()V");
+        MethodVisitor code = beginMethod("<init>", "()V");
         code.visitVarInsn(Opcodes.ALOAD, THIS);
         code.visitMethodInsn(Opcodes.INVOKESPECIAL, BINDING, "<init>", "()V", false);
         code.visitInsn(Opcodes.RETURN);
         code.visitMaxs(0, 0);
     }
 
+    /** Writes {@link Binding#call}. */
     private void writeCall() throws ReflectiveOperationException {
+        // The local variable slot of the second parameter.
         int op = 2;
-        MethodVisitor code = override("call");
+        MethodVisitor code = beginOverride("call");
         code.visitVarInsn(Opcodes.ALOAD, op);
         castAndStore(code, op);
         callKernel(code, op);
@@ -75,7 +99,9 @@ final class BindingCompiler {
         code.visitMaxs(0, 0);
     }
 
+    /** Writes {@link Binding#rejectsAlike}. */
     private void writeRejectsAlike() throws ReflectiveOperationException {
+        // The local variable slots: the parameters after the kernel, and then two locals.
         int ops = 2;
         int index = 3;
         int end = 4;
@@ -85,7 +111,7 @@ final class BindingCompiler {
         int reason = 8;
         Label loop = new Label();
         Label done = new Label();
-        MethodVisitor code = override("rejectsAlike");
+        MethodVisitor code = beginOverride("rejectsAlike");
         // while (index < end)
         code.visitLabel(loop);
         code.visitVarInsn(Opcodes.ILOAD, index);
@@ -98,13 +124,13 @@ final class BindingCompiler {
         castAndStore(code, op);
         code.visitVarInsn(Opcodes.ALOAD, op);
         code.visitVarInsn(Opcodes.ALOAD, spec);
-        invoke(code, type.getMethod("guard", Machine.class));
+        invoke(code, opClass.getMethod("guard", Machine.class));
         code.visitVarInsn(Opcodes.ASTORE, reason);
         // reasons[index++] = ordinal(reason);
         code.visitVarInsn(Opcodes.ALOAD, reasons);
         code.visitVarInsn(Opcodes.ILOAD, index);
         code.visitVarInsn(Opcodes.ALOAD, reason);
-        invoke(code, declared(Binding.class, "ordinal"));
+        invoke(code, findMethod(Binding.class, "ordinal"));
         code.visitInsn(Opcodes.IASTORE);
         code.visitIincInsn(index, 1);
         // if (reason != null && !isRejected(call(kernel, op), reason)) return false;
@@ -123,12 +149,17 @@ final class BindingCompiler {
         code.visitMaxs(0, 0);
     }
 
-    /** Writes, for example, {@code kernel.zap.zap(index(op.mm()))}. */
+    /**
+     * Writes the call of the kernel's method, such as {@code kernel.zap.zap(index(op.mm()))}. Each component of the
+     * operation's record becomes one argument, converted to the type that the method takes.
+     *
+     * @param op the local variable slot that holds the operation
+     */
     private void callKernel(MethodVisitor code, int op) throws ReflectiveOperationException {
-        Class<?> enclosing = type.getEnclosingClass();
-        Field path = Kernel.class.getField(camelCase(enclosing == null ? type : enclosing));
-        RecordComponent[] components = type.getRecordComponents();
-        Method method = kernelMethod(path.getType(), components.length);
+        Class<?> enclosing = opClass.getEnclosingClass();
+        Field path = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
+        RecordComponent[] components = opClass.getRecordComponents();
+        Method method = findKernelMethod(path.getType(), components.length);
         code.visitVarInsn(Opcodes.ALOAD, KERNEL);
         code.visitFieldInsn(
                 Opcodes.GETFIELD,
@@ -141,13 +172,13 @@ final class BindingCompiler {
             Class<?> from = components[i].getType();
             Class<?> to = method.getParameterTypes()[i];
             if (Id.class.isAssignableFrom(from) && to == int.class) {
-                invoke(code, declared(Binding.class, "index"));
+                invoke(code, findMethod(Binding.class, "index"));
             } else if (from == Op.Alloc.class && to == boolean.class) {
-                invoke(code, declared(Binding.class, "fails"));
+                invoke(code, findMethod(Binding.class, "fails"));
             } else if (from == Op.Alloc.class && to == FailNth.class) {
-                invoke(code, declared(Binding.class, "failNth"));
+                invoke(code, findMethod(Binding.class, "failNth"));
             } else if (from.isEnum() && to == int.class) {
-                invoke(code, declared(Enum.class, "ordinal"));
+                invoke(code, findMethod(Enum.class, "ordinal"));
             } else if (from != to) {
                 throw new NoSuchMethodException(method + " does not take " + components[i]);
             }
@@ -155,8 +186,9 @@ final class BindingCompiler {
         invoke(code, method);
     }
 
-    private Method kernelMethod(Class<?> path, int arguments) throws NoSuchMethodException {
-        String name = camelCase(type);
+    /** Finds the method that is named like the operation in the class of a kernel path, such as reclaim. */
+    private Method findKernelMethod(Class<?> path, int arguments) throws NoSuchMethodException {
+        String name = camelCase(opClass);
         for (Method method : path.getMethods()) {
             if (method.getName().equals(name) && method.getParameterCount() == arguments) {
                 return method;
@@ -165,17 +197,19 @@ final class BindingCompiler {
         throw new NoSuchMethodException(path.getName() + "." + name + " with " + arguments + " arguments");
     }
 
+    /** Writes code that casts the top of the stack to the operation's class, and stores it in a local variable. */
     private void castAndStore(MethodVisitor code, int variable) {
-        code.visitTypeInsn(Opcodes.CHECKCAST, Type.getInternalName(type));
+        code.visitTypeInsn(Opcodes.CHECKCAST, Type.getInternalName(opClass));
         code.visitVarInsn(Opcodes.ASTORE, variable);
     }
 
-    private MethodVisitor override(String name) throws NoSuchMethodException {
-        return method(name, Type.getMethodDescriptor(declared(Binding.class, name)));
+    /** Begins a method that overrides the one of this name in {@link Binding}. */
+    private MethodVisitor beginOverride(String name) throws NoSuchMethodException {
+        return beginMethod(name, Type.getMethodDescriptor(findMethod(Binding.class, name)));
     }
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
-    private MethodVisitor method(String name, String descriptor) {
+    private MethodVisitor beginMethod(String name, String descriptor) {
         return writer.visitMethod(0, name, descriptor, null, null);
     }
 
@@ -189,7 +223,7 @@ final class BindingCompiler {
                 false);
     }
 
-    private static Method declared(Class<?> owner, String name) throws NoSuchMethodException {
+    private static Method findMethod(Class<?> owner, String name) throws NoSuchMethodException {
         for (Method method : owner.getDeclaredMethods()) {
             if (method.getName().equals(name)) {
                 return method;
@@ -198,8 +232,8 @@ final class BindingCompiler {
         throw new NoSuchMethodException(owner.getName() + "." + name);
     }
 
-    private static String camelCase(Class<?> type) {
-        String name = type.getSimpleName();
+    private static String camelCase(Class<?> opClass) {
+        String name = opClass.getSimpleName();
         return name.substring(0, 1).toLowerCase(Locale.ROOT) + name.substring(1);
     }
 }

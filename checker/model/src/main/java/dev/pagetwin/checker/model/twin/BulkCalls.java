@@ -11,16 +11,21 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs the {@link Bulk} steps on one kernel. */
+/**
+ * Runs the {@link Bulk} steps on one kernel. A bulk step is a whole system call over a range of pages, which stress
+ * runs use in place of thousands of single steps.
+ */
 final class BulkCalls {
     private final Kernel kernel;
+
+    /** The snapshot that the last snapshot step has taken; null before the first. */
     private @Nullable Snapshot previous;
 
     BulkCalls(Kernel kernel) {
         this.kernel = kernel;
     }
 
-    /** Returns the {@code ResultCode}. */
+    /** Calls the kernel's method for the step, and returns its {@code ResultCode}. */
     long run(Bulk step) {
         HangDetector.begin(kernel.geometry());
         var bulk = kernel.bulk();
@@ -62,32 +67,38 @@ final class BulkCalls {
         } else if (step instanceof Bulk.Swapoff call) {
             return bulk.swapoff(call.device().index(), call.page().index());
         }
-        saveAndRestore();
+        // The only remaining kind is the step that tests snapshots.
+        testSnapshots();
         return ResultCode.OK;
     }
 
-    /** Uses a snapshot in each way that the exhaustive search does. */
-    private void saveAndRestore() {
+    /**
+     * Uses snapshots in each way that the exhaustive search does: takes one, packs it into an array, goes back to an
+     * earlier one, and returns by unpacking the array. The kernel ends in the state in which it began.
+     */
+    private void testSnapshots() {
         Snapshot saved;
         try {
             saved = kernel.snapshot();
         } catch (UnsupportedOperationException e) {
             throw new Unsupported("bulk.snapshot: " + e.getMessage());
         }
-        long[] packed = new long[1 + saved.packedWords()];
-        saved.pack(packed, 1);
+        // A search packs many snapshots into one array, so test an offset other than 0.
+        int offset = 1;
+        long[] packed = new long[offset + saved.packedWords()];
+        saved.pack(packed, offset);
         Snapshot earlier = previous;
         if (earlier != null) {
             kernel.restore(earlier);
             kernel.checkCounts();
-            require(kernel.isAt(earlier) && kernel.isAt(saved) == saved.equals(earlier));
+            requireRestored(kernel.isAt(earlier) && kernel.isAt(saved) == saved.equals(earlier));
         }
-        kernel.restore(Snapshot.unpacked(packed, 1, saved.packedWords()));
-        require(kernel.snapshot().equals(saved));
+        kernel.restore(Snapshot.unpacked(packed, offset, saved.packedWords()));
+        requireRestored(kernel.snapshot().equals(saved));
         previous = saved;
     }
 
-    private static void require(boolean isRestored) {
+    private static void requireRestored(boolean isRestored) {
         if (!isRestored) {
             throw new RepError("the state differs from the snapshot that was just restored");
         }

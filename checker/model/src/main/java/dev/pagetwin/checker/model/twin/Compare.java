@@ -6,7 +6,10 @@ import dev.pagetwin.spec.refinement.Refinement;
 public enum Compare {
     /** Results, states, invariants, hardware event monitors and the implementation's internal consistency. */
     STATE,
-    /** The promises alone. The specification adopts what {@link Refinement} leaves to a design. */
+    /**
+     * Only what every design must guarantee, such as that no tag is lost. Where {@link Refinement} leaves a choice to
+     * the design, the specification follows that choice.
+     */
     REFINEMENT,
     /** Only the results of steps, the kernel's own included. For seeded bugs. */
     RESULTS,

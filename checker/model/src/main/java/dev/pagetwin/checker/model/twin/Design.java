@@ -16,6 +16,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Only {@link #name} and {@link #boot} are required. The other methods describe the design to the searches and the
  * reports, and their defaults fit a small variant of the reference.
+ *
+ * <p>The <em>reference</em> is pagetwin's own implementation. A design that consists of <em>hooks</em> replaces only
+ * the arch callbacks, such as saving and restoring tags, and uses the reference's core mm code. <em>Symmetry
+ * reduction</em> lets a search treat states as one if they differ only in the numbering of processes, pages or slots.
  */
 public interface Design {
     /** The design's name, such as {@code mte}. */
@@ -32,8 +36,8 @@ public interface Design {
     }
 
     /**
-     * The CPUs on which the design is tested with contpte. One that has the reference's page tables needs only the
-     * default.
+     * The CPU models on which the design is tested with contpte. A design that uses the reference's page table code
+     * needs only the default.
      */
     default List<Cpu> cpus() {
         return List.of(Cpu.DEFAULT);
@@ -52,7 +56,7 @@ public interface Design {
         return false;
     }
 
-    /** Whether the design's code has a trylock. Some steps then get a {@code LockRace}. */
+    /** Whether the design's code has a trylock. Some steps are then also run with the lock held by another task. */
     default boolean triesLocks() {
         return false;
     }
@@ -84,7 +88,10 @@ public interface Design {
         return false;
     }
 
-    /** Whether the design is known to treat the pages alike whose tags lie in one block of dynamic tag storage. */
+    /**
+     * Whether the design is known to make no difference between pages whose tags lie in the same block of dynamic tag
+     * storage. Symmetry reduction may then swap such pages.
+     */
     default boolean treatsPagesOfBlockAlike() {
         return false;
     }
@@ -93,8 +100,8 @@ public interface Design {
     default void checkFinite() {}
 
     /**
-     * About how many of the reference's steps cost as much as one of this design. Shrinking tries fewer runs of a slow
-     * one.
+     * Roughly how many times slower a step of this design is than one of the reference. Shrinking tries fewer runs of a
+     * slow design.
      */
     default int stepCost() {
         return 1;
@@ -112,19 +119,22 @@ public interface Design {
         return List.of();
     }
 
-    /** Lines that show the author how to close a gap of {@link #untested}. */
+    /** Lines of advice that show the author how to get the parts tested that {@link #untested} lists. */
     default List<String> remedy() {
         return List.of();
     }
 
-    /** Bugs that the inspection of the design has seen. A search of all presets that finds none is INCONCLUSIVE. */
+    /**
+     * Bugs that are already known from inspecting the design's class. If a search of all presets then finds no failure,
+     * the verdict is INCONCLUSIVE.
+     */
     default List<String> knownBugs() {
         return List.of();
     }
 
     /**
-     * Whether the design is patched code that fails these steps without its patch too. Such a failure is not reported,
-     * and no other shrinks into it. Any thread may ask.
+     * Whether the design is patched code that fails these steps without its patch too. Such a failure is not the
+     * patch's bug: it is not reported, and shrinking does not turn another failure into it. Must be thread-safe.
      */
     default boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return false;
@@ -142,12 +152,12 @@ public interface Design {
 
     // ---- what a report says about the design
 
-    /** All that was and was not judged in this design, for --verbose, JSON and HTML. */
+    /** Sentences on what was and was not checked in this design, for --verbose and the JSON and HTML reports. */
     default List<String> notes() {
         return List.of();
     }
 
-    /** The gaps among the {@link #notes} that matter to a PASS, in short. A PASS lists them as not tested. */
+    /** Short phrases for the parts of the design that were not checked. A PASS lists them as "not tested". */
     default List<String> reservations() {
         return List.of();
     }

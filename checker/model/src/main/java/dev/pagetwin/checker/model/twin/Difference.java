@@ -23,6 +23,14 @@ import org.apiguardian.api.API;
 public record Difference(StatePath place, String spec, String impl) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
+    /** Decimal digits. */
+    private static final String NUMBER = "[0-9]+";
+
+    private static final String NON_ZERO_NUMBER = "[1-9][0-9]*";
+
+    /** A tag or a small value that a program has read. */
+    private static final String HEX_DIGIT = "[0-9a-f]";
+
     /** The class name with which the text of an exception begins, as in {@code IllegalStateException: no slot}. */
     private static final Pattern EXCEPTION_TYPE = Pattern.compile("([\\w.$]+)(:|$)");
 
@@ -63,11 +71,12 @@ public record Difference(StatePath place, String spec, String impl) {
     public boolean showsForeignValue() {
         String stored = LongTags.withoutRemark(spec);
         String found = LongTags.withoutRemark(impl);
-        return (place.endsAt("tags") || place.endsAt("data"))
-                && found.matches("[0-9a-f]+")
-                && found.length() == stored.length()
-                && IntStream.range(0, found.length())
-                        .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
+        boolean isContent = place.endsAt("tags") || place.endsAt("data");
+        if (!isContent || !found.matches(HEX_DIGIT + "+") || found.length() != stored.length()) {
+            return false;
+        }
+        return IntStream.range(0, found.length())
+                .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
     }
 
 
@@ -96,7 +105,7 @@ public record Difference(StatePath place, String spec, String impl) {
             case "tags" -> owner + " should read tag " + spec + ", reads " + impl;
             case "data" -> owner + " should read value " + spec + ", reads " + impl;
             case "result" ->
-                spec.matches("[0-9a-f]")
+                spec.matches(HEX_DIGIT)
                         ? "the program should read " + spec + ", reads " + impl
                         : "the call should return " + spec + ", returns " + impl;
             case "exception" -> "it should not throw, throws " + impl;
@@ -104,7 +113,10 @@ public record Difference(StatePath place, String spec, String impl) {
         };
     }
 
-    /** One of the orders with which a lock order conflicts. */
+    /**
+     * An extra line for the report of a lock order violation: an order in which the locks were taken earlier, and with
+     * which the new order conflicts.
+     */
     static Difference earlierLockOrder(int number, String order) {
         StatePath.Part part = new StatePath.Part(EARLIER_LOCK_ORDER, String.valueOf(number));
         return new Difference(new StatePath(List.of(part)), "none", order);

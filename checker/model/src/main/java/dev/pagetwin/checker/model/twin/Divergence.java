@@ -22,13 +22,16 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             "User space reads a value that it did not store. If a released kernel does this, "
                     + "report it to security@kernel.org first.";
 
-    /** A difference of the two sides or, without one, a broken property. */
+    /** A failure of kind DIVERGENCE if the two sides differ, and otherwise of kind INVARIANT. */
     static Divergence of(int step, List<Difference> differences, List<String> broken) {
         FailureClass failure = differences.isEmpty() ? FailureClass.INVARIANT : FailureClass.DIVERGENCE;
         return new Divergence(failure, step, List.copyOf(differences), List.copyOf(broken));
     }
 
-    /** An exception of the implementation, or its failed consistency check. */
+    /**
+     * The failure for an exception that the implementation has thrown. A {@link RepError} comes from its internal
+     * consistency check; any other exception is a crash.
+     */
     static Divergence thrown(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
             Difference inconsistency = new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
@@ -37,9 +40,9 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         List<Difference> differences = new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", Thrown.text(e))));
         LockRules.Violation violation = LockRules.Violation.in(e);
         if (violation != null) {
-            violation
-                    .earlier()
-                    .forEach(order -> differences.add(Difference.earlierLockOrder(differences.size(), order)));
+            for (String order : violation.earlier()) {
+                differences.add(Difference.earlierLockOrder(differences.size(), order));
+            }
         }
         return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);
     }
@@ -53,12 +56,13 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** Formats the differences as an indented tree, printing common path prefixes once. */
     public String tree() {
         StringBuilder text = new StringBuilder(summary());
-        List<StatePath.Part> above = List.of();
+        List<StatePath.Part> printedParents = List.of();
         for (Difference difference : differences) {
             List<StatePath.Part> path = difference.place().parts();
+            // Skip the leading parts that the previous difference has already printed.
             int shared = 0;
-            while (shared < Math.min(above.size(), path.size() - 1)
-                    && above.get(shared).equals(path.get(shared))) {
+            while (shared < Math.min(printedParents.size(), path.size() - 1)
+                    && printedParents.get(shared).equals(path.get(shared))) {
                 shared++;
             }
             for (int depth = shared; depth < path.size(); depth++) {
@@ -66,7 +70,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
             }
             Difference brief = difference.brief();
             text.append(": spec ").append(brief.spec()).append(", impl ").append(brief.impl());
-            above = path.subList(0, path.size() - 1);
+            printedParents = path.subList(0, path.size() - 1);
         }
         return text.toString();
     }
@@ -88,7 +92,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
                 .orElse(same);
     }
 
-    /** The broken properties or else the kind of failure: for a last line, below the {@link #summary}. */
+    /** The broken properties, or the kind of failure if none is broken. Shorter than the {@link #summary}. */
     public String brief() {
         return broken.isEmpty() ? failure.verdict() : "breaks " + String.join(", ", broken);
     }
@@ -96,12 +100,12 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
     /** A one-line summary. */
     public String summary() {
         Difference first = differences.isEmpty() ? null : differences.get(0).brief();
-        String where = CrashPlace.text(this);
+        String crashPlace = CrashPlace.text(this);
         String detail;
         if (first == null) {
             detail = "";
         } else if (failure == FailureClass.CRASH) {
-            detail = ": " + (where == null ? first.impl() : where);
+            detail = ": " + (crashPlace == null ? first.impl() : crashPlace);
         } else {
             detail = ": " + first.path() + ": spec " + first.spec() + ", impl " + first.impl();
         }

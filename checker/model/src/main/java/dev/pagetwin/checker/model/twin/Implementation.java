@@ -33,35 +33,52 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A model kernel as the checker sees it: runs steps, and reads the state in the specification's types. Judges nothing.
+ * The implementation's side of a {@link Twin}: wraps a model kernel, runs steps on it, and reads its state in the
+ * specification's types. This class only observes. The {@link StepChecker} decides what passes.
+ *
+ * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
+ * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
+ * tolerates a few invisible differences from it.
  */
 public final class Implementation {
     private final Kernel kernel;
     private final Bounds bounds;
     private final Abstraction abstraction;
-    private final ReferenceCounts counted;
+
+    /** The reference counts that the kernel should have in {@link #countedState}. */
+    private final ReferenceCounts expectedCounts;
+
     private final OwnProperties ownProperties;
+
+    /** Records the hardware events of the running step. */
     private final EventLog log;
+
     private final BulkCalls bulkCalls;
+
+    /** The decoded hardware events of the last step. */
     private List<HardwareEvent> events = List.of();
+
+    /** The state for which {@link #expectedCounts} was last computed. */
     private @Nullable Machine countedState;
+
+    /** Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
-    /** Whether the last step's race came to its moment. */
+    /** See {@link #raceOverlapped}. */
     private boolean overlapped;
 
     /** A state with its reference counts and leaked saved tags. */
     record Observed(Machine machine, Accounting accounting) {}
 
     /**
-     * Registers as the kernel's hardware event listener. To know its dirty cache lines, this must precede its first
-     * step.
+     * Wraps a kernel, and registers as its hardware event listener. The kernel must not have taken a step yet, because
+     * its dirty cache lines are derived from all events since boot.
      */
     public Implementation(Kernel kernel, Bounds bounds) {
         this.kernel = kernel;
         this.bounds = bounds;
         this.abstraction = new Abstraction(kernel.view(), bounds);
-        this.counted = new ReferenceCounts(bounds);
+        this.expectedCounts = new ReferenceCounts(bounds);
         this.ownProperties = kernel.designState() instanceof OwnProperties properties ? properties : OwnProperties.NONE;
         this.log = new EventLog(bounds, kernel.geometry(), abstraction);
         this.bulkCalls = new BulkCalls(kernel);
@@ -79,12 +96,16 @@ public final class Implementation {
         return decode(resultCode);
     }
 
-    /** Runs a step, and returns its {@code ResultCode}. The events stay in the log as numbers. */
+    /**
+     * Runs a step, and returns its {@code ResultCode}. Cheaper than {@link #run}, because the hardware events are not
+     * decoded. If the design has locks of its own, their use is watched.
+     */
     long call(Binding binding, Op op) {
         StepGuard locks = ownProperties.locks();
         return locks == null ? callWithRace(binding, op) : locks.inStep(() -> callWithRace(binding, op));
     }
 
+    /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
     private long callWithRace(Binding binding, Op op) {
         log.clear();
         if (!(op instanceof Raced raced)) {
@@ -94,16 +115,17 @@ public final class Implementation {
             return BusyLock.during(busy, log.stepListener, () -> binding.ask(kernel, op));
         }
         PteRace race = (PteRace) raced.race();
-        OtherCpu other =
+        OtherCpu otherCpu =
                 kernel.otherCpu(race.access(), race.mm().index(), race.va().index(), race.beforeWrite(), race.number());
         HangDetector.begin(kernel.geometry());
-        long resultCode = other.raceWith(() -> binding.ask(kernel, op));
-        overlapped = other.overlapped();
+        long resultCode = otherCpu.raceWith(() -> binding.ask(kernel, op));
+        overlapped = otherCpu.overlapped();
         return resultCode;
     }
 
     /**
-     * A listener would switch the fast loops off, and the monitors judge single steps. So a bulk call has no events.
+     * Runs a bulk call, which is a whole system call over many pages. It reports no hardware events: a listener would
+     * turn off the kernel's fast loops, which the call is meant to test, and the monitors only judge single steps.
      */
     private long callBulk(Bulk call) {
         // Dynamic tag storage has no fast loops, and its dirty cache lines follow from the events.
@@ -141,18 +163,23 @@ public final class Implementation {
     }
 
     /**
-     * Adds to the events that the step has dropped the dirty bit of a racing store. Only a comparison of states shows
-     * that.
+     * Adds an event which says that the step has dropped the dirty bit of a racing store, so that a monitor reports it.
+     * The kernel emits no such event, because only a comparison of states shows the loss.
      */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
     }
 
-    /** The {@link LivenessCheck} of the current state, which stays unchanged; null if it passes. */
+    /**
+     * Checks that all calls in progress can finish, and that teardown then frees everything; see {@link LivenessCheck}.
+     * Returns the problem, or null if there is none. The kernel's state is restored afterwards.
+     */
     public @Nullable Stall stall() {
-        LivenessCheck<Snapshot> check =
-                liveness == null ? new LivenessCheck<>(Stepper.of(kernel, abstraction, bounds), bounds) : liveness;
-        liveness = check;
+        LivenessCheck<Snapshot> check = liveness;
+        if (check == null) {
+            check = new LivenessCheck<>(Stepper.of(kernel, abstraction, bounds), bounds);
+            liveness = check;
+        }
         Snapshot state = kernel.snapshot();
         Stall stall = check.check(state);
         kernel.restore(state);
@@ -177,7 +204,7 @@ public final class Implementation {
      */
     Observed observe(Machine spec) {
         if (matchesExactly(spec)) {
-            return new Observed(spec, counted.accounting());
+            return new Observed(spec, expectedCounts.accounting());
         }
         Machine machine = abstraction.machine(spec);
         return new Observed(machine.equals(spec) ? spec : machine, abstraction.accounting(spec));
@@ -186,33 +213,37 @@ public final class Implementation {
     /** The current state, with the tags that each allocated page really has. */
     Observed observeActualTags(Machine spec) {
         if (matchesExactly(spec)) {
-            return new Observed(spec, counted.accounting());
+            return new Observed(spec, expectedCounts.accounting());
         }
         return new Observed(
                 Refinement.withoutFreeTags(abstraction.machineWithActualTags(spec)), abstraction.accounting(spec));
     }
 
-    /** Compares without building the implementation's state. False does not prove a difference. */
+    /**
+     * A fast comparison that does not build the implementation's state. True proves that the states are equal. False
+     * proves nothing, because the difference may be a tolerated one.
+     */
     boolean matchesExactly(Machine spec) {
-        count(spec);
-        return abstraction.matchesExactly(spec, counted);
+        updateExpectedCounts(spec);
+        return abstraction.matchesExactly(spec, expectedCounts);
     }
 
     /** Compares only which pages have dynamic tag storage, and which blocks hold it. */
     boolean matchesTagStorage(Machine spec) {
-        count(spec);
-        return abstraction.matchesTagStorage(spec, counted);
+        updateExpectedCounts(spec);
+        return abstraction.matchesTagStorage(spec, expectedCounts);
     }
 
     /** The reference counts that follow from the mappings of a state. */
     Accounting expectedAccounting(Machine state) {
-        count(state);
-        return counted.accounting();
+        updateExpectedCounts(state);
+        return expectedCounts.accounting();
     }
 
-    private void count(Machine state) {
+    /** Computes the expected reference counts of a state, unless they are already cached. */
+    private void updateExpectedCounts(Machine state) {
         if (state != countedState) {
-            counted.count(state);
+            expectedCounts.count(state);
             countedState = state;
         }
     }
@@ -283,7 +314,10 @@ public final class Implementation {
         return log;
     }
 
-    /** Whether the race of the last step came to its moment, so that there may be a later one. */
+    /**
+     * Whether the other CPU's access really took place during the last raced step. A race names the nth access of the
+     * step to a PTE as its moment. False means that the step had fewer, so a search need not try a later moment.
+     */
     public boolean raceOverlapped() {
         return overlapped;
     }

@@ -24,7 +24,11 @@ public record JudgedStep(
         return new JudgedStep(allowed, /* differs= */ false, divergence);
     }
 
-    /** This step as a failure with further differences, which come first. */
+    /**
+     * Returns this step as a failed one, with {@code further} differences listed before any that it already has.
+     *
+     * @param number the step's number, from 1
+     */
     JudgedStep failedBy(List<Difference> further, int number) {
         Divergence own = divergence;
         List<Difference> differences = new ArrayList<>(further);

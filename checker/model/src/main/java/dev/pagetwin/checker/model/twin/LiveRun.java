@@ -20,31 +20,56 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A run in progress: takes steps on a twin. Every front end only chooses the steps, and then calls {@code Cleanup}.
- * A run is over at the first divergence or at its limit, and then ignores further steps.
+ * A run in progress. The caller (a random test, a script or a replay) chooses steps and passes them to {@link #take},
+ * which runs them on a {@link Twin}. At the end the caller lets {@code Cleanup} read everything back and free it. A run
+ * is over at its first failure or at its step limit, and then ignores further steps.
  *
- * <p>This class also decides what is checked when. By default each step gets every check. A large machine and a run
- * {@link #withShortcuts} leave out the invariants of the specification's own states, and {@link #compareEvery} defers
- * the comparison of whole states. {@link #checkState} makes up for both.
+ * <p>This class also decides how thoroughly each step is checked:
+ *
+ * <ul>
+ *   <li>By default, each step gets every check.
+ *   <li>On a large machine, or {@link #withShortcuts}, the state invariants are skipped while both sides are in exactly
+ *       the same state. There they would only test the specification.
+ *   <li>With {@link #compareEvery}, most steps do not compare the whole states.
+ * </ul>
+ *
+ * <p>{@link #checkState} runs the checks that were skipped.
+ *
+ * <p>Between steps, the caller may {@link #probe} an operation that the specification rejects, to check cheaply that
+ * the implementation rejects it too.
  */
 public final class LiveRun {
     private final Twin twin;
     private final List<Op> ops;
+
+    /** The steps and the probes, in their order. A failure may need the probes to repeat. */
     private final List<Op> opsAndProbes;
+
+    /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
+
     private boolean probeFailed;
 
+    /** Accepts the operations that the user allows. */
     private Predicate<Op> restriction = op -> true;
+
     private boolean wasRestricted;
     private long maxSteps = Long.MAX_VALUE;
     private Consumer<Op> afterEachStep = op -> {};
-    private BiFunction<Op, Machine, Op> races = (op, before) -> op;
 
-    private Supplier<@Nullable Op> inserted = () -> null;
+    /** See {@link #withRaces}. */
+    private BiFunction<Op, Machine, Op> raceAdder = (op, before) -> op;
+
+    /** Supplies an extra step to take before the caller's, or null; see {@link #inserting}. */
+    private Supplier<@Nullable Op> extraStep = () -> null;
 
     private boolean takesShortcuts;
+
+    /** Accepts the numbers of the steps after which the whole states are compared. */
     private IntPredicate comparesAtStep = number -> true;
-    private boolean comparisonIsDue;
+
+    /** Whether the last step has skipped the comparison of the whole states. */
+    private boolean skippedComparison;
 
     /** Goes on from the steps that the twin has taken. */
     public LiveRun(Twin twin) {
@@ -95,19 +120,27 @@ public final class LiveRun {
         return this;
     }
 
-    /** @param addRace gives a step its race, if it is to have one in the state before it */
+    /**
+     * Lets steps race with another CPU.
+     *
+     * @param addRace maps a step and the state before it to the same step with a race, or to the step unchanged
+     */
     public LiveRun withRaces(BiFunction<Op, Machine, Op> addRace) {
-        races = addRace;
+        raceAdder = addRace;
         return this;
     }
 
-    /** Takes a step without effect before each chosen one, whenever the number of steps so far matches. */
+    /**
+     * Inserts a step that has no effect, such as a snapshot test, before some of the caller's steps.
+     *
+     * @param afterSteps gets the number of steps so far, and says whether to insert the step now
+     */
     public LiveRun inserting(Op idleStep, IntPredicate afterSteps) {
-        inserted = () -> afterSteps.test(ops.size()) ? idleStep : null;
+        extraStep = () -> afterSteps.test(ops.size()) ? idleStep : null;
         return this;
     }
 
-    /** Judges the invariants only once the design has made a choice of its own. */
+    /** Skips the state invariants until the design deviates from the reference implementation. */
     public LiveRun withShortcuts() {
         takesShortcuts = true;
         return this;
@@ -122,8 +155,8 @@ public final class LiveRun {
     }
 
     /**
-     * Prepares for {@code length} given steps. If they are as many as a stress run has, the whole states are compared
-     * only as often, and at the last.
+     * Prepares for the replay of {@code length} steps. A short replay compares the whole states after each step. A long
+     * one compares them only as often as a stress run does, and after the last step.
      */
     public LiveRun replaying(int length) {
         Bounds bounds = machine().bounds();
@@ -138,23 +171,29 @@ public final class LiveRun {
     // ---- steps
 
     /**
-     * Takes a step if it is allowed, enabled or not. Returns whether it had its effect, and the run goes on.
+     * Takes a step, unless the run is over or the user does not allow the operation. A step that the specification
+     * rejects is taken too, and must be rejected by both sides.
      *
+     * @return whether the step has succeeded and the run can go on
      * @throws Unsupported if the design or the progress check meets a limit of pagetwin
      */
     public boolean take(Op chosen) {
         if (isOver() || !allows(chosen)) {
             return false;
         }
-        Op idleStep = inserted.get();
-        return (idleStep == null || step(idleStep)) && step(races.apply(chosen, machine()));
+        Op idleStep = extraStep.get();
+        if (idleStep != null && !step(idleStep)) {
+            return false;
+        }
+        return step(raceAdder.apply(chosen, machine()));
     }
 
+    /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean step(Op op) {
-        Watchdog.follow(this::giveUp);
+        Watchdog.follow(this::reportHang);
         opsAndProbes.add(op);
-        comparisonIsDue = !comparesAtStep.test(ops.size() + 1);
-        if (comparisonIsDue) {
+        skippedComparison = !comparesAtStep.test(ops.size() + 1);
+        if (skippedComparison) {
             twin.stepBriefly(op);
         } else if (takesShortcuts) {
             twin.stepQuickly(op);
@@ -165,7 +204,8 @@ public final class LiveRun {
         if (divergence() == null) {
             afterEachStep.accept(op);
         }
-        return !isOver() && !(result instanceof Result.Failed || result instanceof Result.Rejected);
+        boolean succeeded = !(result instanceof Result.Failed || result instanceof Result.Rejected);
+        return succeeded && !isOver();
     }
 
     /** Like {@link #take}, but leaves out a step that the specification would reject. */
@@ -173,7 +213,7 @@ public final class LiveRun {
         return !isOver() && op.guard(machine()) == null && take(op);
     }
 
-    /** Takes a goal's steps until there is none, or one fails. Returns false in the latter case. */
+    /** Takes a goal's steps until it has no more. Returns false if a step does not succeed or the run ends first. */
     public boolean reach(Goal goal) {
         while (!isOver()) {
             Op op = goal.next(machine());
@@ -196,7 +236,7 @@ public final class LiveRun {
         if (reason != null && !isOver() && allows(op)) {
             QuickChecks checks = probeChecks == null ? new QuickChecks(twin.implementation()) : probeChecks;
             probeChecks = checks;
-            Watchdog.follow(this::giveUp);
+            Watchdog.follow(this::reportHang);
             opsAndProbes.add(op);
             probeFailed = !checks.isRejected(op, reason);
         }
@@ -206,13 +246,13 @@ public final class LiveRun {
     public void checkState() {
         if (!hasFailed() && !ops.isEmpty()) {
             twin.checkState();
-            comparisonIsDue = false;
+            skippedComparison = false;
         }
     }
 
     /** {@link #checkState}, if the last step has not compared the whole states. */
     public void catchUp() {
-        if (comparisonIsDue) {
+        if (skippedComparison) {
             checkState();
         }
     }
@@ -276,10 +316,12 @@ public final class LiveRun {
     }
 
     /**
-     * Replays a run that has failed, to find the first step at fault. The result has a divergence.
+     * Replays a failed run on a new kernel, with more checks, to find the first step that is wrong. The steps are tried
+     * alone first, and then with the probes.
      *
+     * @return the replay, which has a divergence
      * @throws Unsupported if a user's design does not fail again
-     * @throws UnshrunkFailure if one of our own does not
+     * @throws UnshrunkFailure if a built-in design does not fail again
      */
     public Run replayFailure(Design design) {
         for (List<Op> steps : List.of(ops, opsAndProbes)) {
@@ -293,18 +335,23 @@ public final class LiveRun {
             throw notRepeated;
         }
         List<Op> steps = probeFailed ? opsAndProbes : ops;
-        Divergence seen = Objects.requireNonNullElse(
-                divergence(),
-                Divergence.of(steps.size(), List.of(new Difference("result", "rejected", "another")), List.of()));
+        Divergence seen = divergence();
+        if (seen == null) {
+            // Only a probe has failed, and a probe records no details.
+            Difference wrongResult = new Difference("result", "rejected", "another");
+            seen = Divergence.of(steps.size(), List.of(wrongResult), List.of());
+        }
         throw UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen);
     }
 
     /**
-     * Ends the check for the {@link Watchdog}, while this run's thread is stuck in a method.
+     * Called by the {@link Watchdog}, on another thread, when this run's thread is stuck in an endless loop. Does
+     * nothing if the run does not know its design, as when it only repeats a known failure for a report.
      *
-     * @throws UnshrunkFailure unless the run only repeats a known failure for a report, and so does not know its design
+     * @param loop the method in which the thread is stuck
+     * @throws UnshrunkFailure to end the check with a report of the hang
      */
-    private void giveUp(StackTraceElement loop) {
+    private void reportHang(StackTraceElement loop) {
         Design design = twin.design();
         if (design != null) {
             throw UnshrunkFailure.endless(design, machine().bounds(), twin.comparison(), opsAndProbes, loop);

@@ -24,29 +24,45 @@ import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Decides the {@link Liveness} properties for one state. It searches the {@link Finishing} steps for a way to an idle
- * machine, takes the next step of {@link Teardown}, and repeats. The result depends only on the state. Not thread-safe.
+ * Checks the two {@link Liveness} properties for one state: every call in progress can finish, and tearing everything
+ * down leaves no memory in use.
  *
- * @param <S> the type of a state
+ * <p>A machine is <em>idle</em> if no call, folio lock, writeback or swapoff is in progress. The check repeats these
+ * steps:
+ *
+ * <ol>
+ *   <li>Search the {@link Finishing} steps, which only continue work in progress, for a way to an idle machine. If
+ *       there is none, a call is deadlocked or retries forever.
+ *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If there is none, or the last one has
+ *       freed nothing, stop: whatever is still allocated has leaked.
+ * </ol>
+ *
+ * <p>The result depends only on the state. Not thread-safe.
+ *
+ * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
  */
 public final class LivenessCheck<S extends Object> {
-    /** The limit of one search for an idle machine. A design that counts its retries has no last state. */
+    /**
+     * The most states that one search for an idle machine visits. Without a limit, the search would never end for a
+     * design that counts its retries.
+     */
     public static final int MAX_STATES = 5_000;
 
-    private static final int MAX_CLEARED = 1 << 16;
+    /** The size at which {@link #knownGood} is emptied, to bound its memory. */
+    private static final int MAX_KNOWN_GOOD = 1 << 16;
 
     private final Stepper<S> stepper;
-    private final List<Op> finishing;
+    private final List<Op> finishingSteps;
 
-    /** Idle states whose teardown has succeeded. */
-    private final Set<S> cleared = new HashSet<>();
+    /** A cache of the idle states from which teardown is known to succeed. */
+    private final Set<S> knownGood = new HashSet<>();
 
     /** The steps up to and including the one that was tried last, in case it throws. */
     private Supplier<List<Op>> lastAttempt = List::of;
 
     LivenessCheck(Stepper<S> stepper, Bounds bounds) {
         this.stepper = stepper;
-        this.finishing = Finishing.steps(bounds);
+        this.finishingSteps = Finishing.steps(bounds);
     }
 
     /** The check of the specification alone. */
@@ -54,11 +70,14 @@ public final class LivenessCheck<S extends Object> {
         return new LivenessCheck<>(Stepper.SPECIFICATION, bounds);
     }
 
-    /** A state on the way, with the step that led to it. */
+    /** A node of the search: a state, with the node and the step from which it was reached. */
     private static final class Visit<S extends Object> {
         private final S state;
         private final Machine machine;
+
+        /** Roughly the number of steps until the machine is idle; 0 if it is idle. */
         private final int work;
+
         private final @Nullable Visit<S> parent;
         private final @Nullable Op step;
 
@@ -77,55 +96,62 @@ public final class LivenessCheck<S extends Object> {
     /** The reason why the state fails the check, or null if it passes. */
     public @Nullable Stall check(S start) {
         lastAttempt = List::of;
-        if (cleared.contains(start)) {
+        if (knownGood.contains(start)) {
             return null;
         }
         Machine machine;
         try {
             machine = stepper.machine(start);
         } catch (Throwable e) {
-            return aborted(Liveness.CALLS_FINISH, "", e);
+            return exceptionStall(Liveness.CALLS_FINISH, "", e);
         }
         List<S> idleStates = new ArrayList<>();
         Stall stall = tearDown(new Visit<>(start, machine, null, null), idleStates);
         if (stall == null) {
-            if (cleared.size() > MAX_CLEARED) {
-                cleared.clear();
+            if (knownGood.size() > MAX_KNOWN_GOOD) {
+                knownGood.clear();
             }
-            cleared.addAll(idleStates);
+            knownGood.addAll(idleStates);
         }
         return stall;
     }
 
+    /**
+     * Alternates between finishing all work and taking one step of teardown. Returns the problem, or null.
+     *
+     * @param idleStates receives the idle states on the way
+     */
     private @Nullable Stall tearDown(Visit<S> start, List<S> idleStates) {
         Visit<S> visit = start;
-        long remaining = Long.MAX_VALUE;
+        long remainingBeforeLastStep = Long.MAX_VALUE;
         try {
             while (true) {
                 Set<S> seen = new HashSet<>();
-                visit = finish(visit, seen);
+                visit = searchIdleState(visit, seen);
                 if (visit.work > 0) {
-                    return unfinished(visit, seen.size() <= MAX_STATES);
+                    boolean searchedAllStates = seen.size() <= MAX_STATES;
+                    return unfinishedStall(visit, searchedAllStates);
                 }
-                if (cleared.contains(visit.state)) {
+                if (knownGood.contains(visit.state)) {
                     return null;
                 }
                 idleStates.add(visit.state);
                 Op next = Teardown.next(visit.machine);
-                if (next == null || Remaining.total(visit.machine) >= remaining) {
-                    return leaks(visit, next);
+                if (next == null || Remaining.total(visit.machine) >= remainingBeforeLastStep) {
+                    return leakStall(visit, next);
                 }
-                remaining = Remaining.total(visit.machine);
+                remainingBeforeLastStep = Remaining.total(visit.machine);
                 S after = attempt(visit, next).state();
                 visit = new Visit<>(after, stepper.machine(after), visit, next);
             }
         } catch (Throwable e) {
             Liveness broken = visit.work > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
-            return aborted(broken, after(visit), e);
+            return exceptionStall(broken, describeWay(visit), e);
         }
     }
 
-    private Stall aborted(Liveness broken, String afterSteps, Throwable e) {
+    /** The stall for an exception that the implementation has thrown during the check. */
+    private Stall exceptionStall(Liveness broken, String afterSteps, Throwable e) {
         String outcome = Thrown.ABORTED_BY + Thrown.text(Thrown.caught(e));
         return new Stall(
                 broken,
@@ -135,7 +161,7 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /** Best-first search for an idle state. If there is none, returns the first state with the least work left. */
-    private Visit<S> finish(Visit<S> start, Set<S> seen) {
+    private Visit<S> searchIdleState(Visit<S> start, Set<S> seen) {
         Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.work));
         open.add(start);
         seen.add(start.state);
@@ -159,9 +185,10 @@ public final class LivenessCheck<S extends Object> {
         return best;
     }
 
+    /** The next enabled finishing step that was not yet tried in this node, or null. */
     private @Nullable Op nextStep(Visit<S> visit) {
-        while (visit.tried < finishing.size()) {
-            Op step = finishing.get(visit.tried++);
+        while (visit.tried < finishingSteps.size()) {
+            Op step = finishingSteps.get(visit.tried++);
             if (step.guard(visit.machine) == null && Finishing.counts(step, visit.machine)) {
                 return step;
             }
@@ -169,48 +196,55 @@ public final class LivenessCheck<S extends Object> {
         return null;
     }
 
-    private Stall unfinished(Visit<S> visit, boolean proven) {
+    /**
+     * The stall for work that cannot finish. Runs each enabled finishing step once more, to tell the user its result.
+     * If all are rejected, that is a deadlock, and otherwise a livelock.
+     *
+     * @param proven false if the search has stopped at its limit
+     */
+    private Stall unfinishedStall(Visit<S> visit, boolean proven) {
         Set<String> attempts = new LinkedHashSet<>();
-        boolean runs = false;
+        boolean anyStepRuns = false;
         visit.tried = 0;
         for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
             Result result = attempt(visit, step).result();
-            runs |= !(result instanceof Result.Rejected);
+            anyStepRuns |= !(result instanceof Result.Rejected);
             attempts.add(Ops.kindOf(step).name() + " " + result.text());
         }
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(visit.machine));
-        return new Stall(
-                Liveness.CALLS_FINISH,
-                new Difference(
-                        work + after(visit), "finished", (runs ? "retried forever (" : "deadlocked (") + cause + ")"),
-                proven,
-                stepsTo(visit, null));
+        String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
+        Difference difference = new Difference(work + describeWay(visit), "finished", problem);
+        return new Stall(Liveness.CALLS_FINISH, difference, proven, stepsTo(visit, null));
     }
 
-    /** @param futile the step of teardown that freed nothing, or null if all steps are taken */
-    private @Nullable Stall leaks(Visit<S> visit, @Nullable Op futile) {
+    /**
+     * The stall for what is still allocated at the end of teardown, or null if nothing is.
+     *
+     * @param futile the step of teardown that frees nothing, or null if all steps are taken
+     */
+    private @Nullable Stall leakStall(Visit<S> visit, @Nullable Op futile) {
         List<String> left = new ArrayList<>(Teardown.allocated(visit.machine));
         stepper.leakedTags(visit.state).forEach(tags -> left.add("saved tags (" + tags + ")"));
         if (futile != null) {
             left.add("what " + Ops.kindOf(futile).name() + " should free");
         }
-        return left.isEmpty()
-                ? null
-                : new Stall(
-                        Liveness.TEARDOWN_FREES_ALL,
-                        new Difference(StatePath.named(StatePath.MEMORY_IN_USE + after(visit)), "none", String.join(", ", left)),
-                        /* proven= */ true,
-                        stepsTo(visit, null));
+        if (left.isEmpty()) {
+            return null;
+        }
+        StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeWay(visit));
+        Difference difference = new Difference(place, "none", String.join(", ", left));
+        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* proven= */ true, stepsTo(visit, null));
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */
-    private String after(Visit<S> end) {
+    private String describeWay(Visit<S> end) {
         List<String> names =
                 stepsTo(end, null).stream().map(step -> Ops.kindOf(step).name()).toList();
         return names.isEmpty() ? "" : " after " + String.join(", ", names);
     }
 
+    /** Takes a step from a node, and remembers the way there in case the step throws. */
     private Stepper.Stepped<S> attempt(Visit<S> visit, Op step) {
         lastAttempt = () -> stepsTo(visit, step);
         return stepper.step(visit.state, step);

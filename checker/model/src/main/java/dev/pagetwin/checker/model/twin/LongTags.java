@@ -4,9 +4,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
-/** Compares tag strings that are too long to compare by eye. */
+/**
+ * Shortens differences between tag strings that are too long to compare by eye. A tag string has one hexadecimal digit
+ * for each 16-byte granule of a page. Two such strings become, for example, {@code 3 in granule 7} and
+ * {@code 0 (1 of 256 granules differs)}.
+ */
 final class LongTags {
-    /** More than 16 granules, possibly truncated by a counterexample file. */
+    /** More than 16 digits. If a counterexample file has cut them short, {@code ... (a remark)} follows. */
     private static final Pattern TAGS = Pattern.compile("([0-9a-f]{17,})(\\.\\.\\. \\(.*\\))?");
 
     private LongTags() {}

@@ -2,10 +2,13 @@ package dev.pagetwin.checker.model.twin;
 
 import dev.pagetwin.spec.Bounds;
 
-/** How the cost of comparing two states grows with the bounds. */
+/**
+ * Estimates from the size of the machine how much a comparison of two whole states costs, and so how often a long run
+ * can afford one.
+ */
 public final class ModelSize {
-    /** The {@link #entries} of the largest presets, rounded up. */
-    private static final int SMALL = 160;
+    /** The most {@link #entries} of a machine that is not large: those of the largest presets, rounded up. */
+    private static final int MAX_SMALL_ENTRIES = 160;
 
     /** A comparison of so many entries costs about as much as a step. */
     private static final int ENTRIES_PER_STEP = 8;
@@ -25,10 +28,10 @@ public final class ModelSize {
 
     /** Whether comparing the states costs far more than a step. */
     public static boolean isLarge(Bounds bounds) {
-        return entries(bounds) > SMALL;
+        return entries(bounds) > MAX_SMALL_ENTRIES;
     }
 
-    /** The distance at which comparisons of the whole states cost about as much as the steps between them. */
+    /** The number of steps between two comparisons, chosen so that comparing takes about as long as stepping. */
     public static int stepsPerComparison(Bounds bounds) {
         return bounds.cont() == 0
                 ? ENTRIES_PER_STEP + entries(bounds) / ENTRIES_PER_STEP

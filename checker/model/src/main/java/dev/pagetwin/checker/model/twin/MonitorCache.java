@@ -10,14 +10,19 @@ import java.util.Map;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The verdicts of the monitors within one set of bounds, by all that they can see: a step's events and its
- * {@link Monitor.Context}.
+ * Caches the verdicts of the monitors, which are the rules about a step's hardware events. Many steps of a search have
+ * the same events, so these are decoded and judged only once.
+ *
+ * <p>The key holds all that a monitor can see: the events, and the tag state of each page before the step (the
+ * {@link Monitor.Context}). One cache serves only one set of bounds. Violations are not cached.
  */
 final class MonitorCache {
     private static final int MAX_ENTRIES = 1 << 14;
 
     private final Oracle oracle = new Oracle();
     private final Map<LongArrayList, Integer> verdicts = new HashMap<>();
+
+    /** Reused for each lookup, to avoid allocation. */
     private final LongArrayList key = new LongArrayList();
 
     /**

@@ -26,35 +26,57 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Checks states and steps against all invariants, and hardware events against all monitors. Counts how often each
- * precondition is met, to expose vacuous passes.
+ * Evaluates the specification's rules, and returns the names of those that are broken. There are three kinds, each with
+ * its own {@code judge} method:
+ *
+ * <ul>
+ *   <li>state invariants, which look at one state;
+ *   <li>step invariants, which look at a step and the states before and after it;
+ *   <li>monitors, which look at the hardware events of a step, such as its PTE writes and TLB flushes.
+ * </ul>
+ *
+ * <p>A rule has the form "if precondition, then claim", so it passes trivially in a run that never meets the
+ * precondition. To expose that, the oracle counts how often each precondition is met.
  */
 public final class Oracle {
-    // Indices into Invariants.ALL.
-    private static final int[] OF_STEPS = indices(Invariant::isAboutSteps);
-    private static final int[] OF_STATES = indices(invariant -> !invariant.isAboutSteps());
+    // The positions in Invariants.ALL of the step invariants and of the state invariants.
+    private static final int[] STEP_RULE_INDICES = indices(Invariant::isAboutSteps);
+    private static final int[] STATE_RULE_INDICES = indices(invariant -> !invariant.isAboutSteps());
 
-    // A test of a rule's type would take as long as most rules do.
-    private static final Invariant.StateRule[] STATE_RULES = IntStream.of(OF_STATES)
+    // The rules at those positions. They are cast once, here, because a cast takes as long as most rules do.
+    private static final Invariant.StateRule[] STATE_RULES = IntStream.of(STATE_RULE_INDICES)
             .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StateRule[]::new);
-    private static final Invariant.StepRule[] STEP_RULES = IntStream.of(OF_STEPS)
+    private static final Invariant.StepRule[] STEP_RULES = IntStream.of(STEP_RULE_INDICES)
             .mapToObj(i -> (Invariant.StepRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StepRule[]::new);
 
-    private final long[] invariants = new long[Invariants.ALL.size()];
-    private final long[] monitors = new long[Monitors.ALL.size()];
+    /** How often the precondition of each of {@link Invariants#ALL} was met. */
+    private final long[] invariantHits = new long[Invariants.ALL.size()];
+
+    /** How often the precondition of each of {@link Monitors#ALL} was met. */
+    private final long[] monitorHits = new long[Monitors.ALL.size()];
+
+    /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final Set<String> forReview = new TreeSet<>();
+
+    /** See {@link #monitorsMet()}. */
     private int monitorsMet;
-    private @Nullable ReferenceCounts counted;
-    private final Map<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
 
-    /** The last state checked; cached because many steps change nothing. */
-    private @Nullable Machine judged;
+    /** Computes the correct reference counts of a state. Created on first use. */
+    private @Nullable ReferenceCounts referenceCounts;
 
-    private @Nullable Accounting judgedAccounting;
-    private List<String> judgedBroken = List.of();
-    private final long[] reached = new long[Invariants.ALL.size()];
+    /** How often contpte blocks were folded, unfolded or otherwise changed. */
+    private final Map<BlockChange, Long> blockChanges = new EnumMap<>(BlockChange.class);
+
+    /** The last state checked. Many steps change nothing, so this and the next three fields cache its verdict. */
+    private @Nullable Machine lastState;
+
+    private @Nullable Accounting lastAccounting;
+    private List<String> lastBroken = List.of();
+
+    /** How often the last state met the precondition of each of {@link Invariants#ALL}. */
+    private final long[] lastHits = new long[Invariants.ALL.size()];
 
     private static int[] indices(Predicate<Invariant> wanted) {
         return IntStream.range(0, Invariants.ALL.size())
@@ -64,46 +86,47 @@ public final class Oracle {
 
     /** The names of the violated invariants, assuming correct reference counts. */
     public List<String> judge(Machine m) {
-        ReferenceCounts counts = counted == null ? new ReferenceCounts(m.bounds()) : counted;
-        counted = counts;
+        ReferenceCounts counts = referenceCounts == null ? new ReferenceCounts(m.bounds()) : referenceCounts;
+        referenceCounts = counts;
         counts.count(m);
         return judge(m, counts.accounting());
     }
 
     /** The names of the violated invariants, in catalogue order. */
     public List<String> judge(Machine m, Accounting accounting) {
-        if (m == judged && Objects.equals(accounting, judgedAccounting)) {
-            for (int i = 0; i < invariants.length; i++) {
-                invariants[i] += reached[i];
+        if (m == lastState && Objects.equals(accounting, lastAccounting)) {
+            for (int i = 0; i < invariantHits.length; i++) {
+                invariantHits[i] += lastHits[i];
             }
-            return new ArrayList<>(judgedBroken);
+            return new ArrayList<>(lastBroken);
         }
-        List<String> broken = broken(m, accounting, /* countsHolders= */ true);
-        judged = m;
-        judgedAccounting = accounting;
-        judgedBroken = List.copyOf(broken);
+        List<String> broken = judgeStateRules(m, accounting, /* countsHolders= */ true);
+        lastState = m;
+        lastAccounting = accounting;
+        lastBroken = List.copyOf(broken);
         return broken;
     }
 
     /**
-     * Like {@link #judge(Machine, Accounting)}, for a large state whose mappings and counters are known to be the
-     * specification's.
+     * Like {@link #judge(Machine, Accounting)}, but skips the invariants that count the holders of each page, which
+     * take quadratic time. Only for a state whose mappings and counters are known to equal the specification's.
      */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
-        judged = null;
-        return broken(m, accounting, /* countsHolders= */ false);
+        lastState = null;
+        return judgeStateRules(m, accounting, /* countsHolders= */ false);
     }
 
-    private List<String> broken(Machine m, Accounting accounting, boolean countsHolders) {
+    /** Evaluates the state invariants. Skips those that count the holders of each page unless asked. */
+    private List<String> judgeStateRules(Machine m, Accounting accounting, boolean countsHolders) {
         List<String> broken = new ArrayList<>();
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
-            int i = OF_STATES[rule];
+            int i = STATE_RULE_INDICES[rule];
             Checks checks = new Checks();
             if (countsHolders || !Invariants.ALL.get(i).attributes().contains(Invariant.Attribute.COUNTS_HOLDERS)) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
-            reached[i] = checks.reached();
-            invariants[i] += reached[i];
+            lastHits[i] = checks.reached();
+            invariantHits[i] += lastHits[i];
             if (!checks.broken().isEmpty()) {
                 broken.add(Invariants.ALL.get(i).name());
             }
@@ -116,7 +139,11 @@ public final class Oracle {
         return judge(step, invariant -> {});
     }
 
-    /** @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets */
+    /**
+     * Like {@link #judge(TakenStep)}, and also tells which invariants have applied.
+     *
+     * @param applied gets the index in {@link Invariants#ALL} of each invariant whose precondition the step meets
+     */
     public List<String> judge(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
         // A rejected step has not happened, and a bulk call is defined as a sequence of the operations that these rules
@@ -126,14 +153,15 @@ public final class Oracle {
         }
         Checks checks = new Checks();
         for (int rule = 0; rule < STEP_RULES.length; rule++) {
-            int i = OF_STEPS[rule];
+            int i = STEP_RULE_INDICES[rule];
             STEP_RULES[rule].judge(step, checks);
             if (checks.reached() > 0) {
-                invariants[i] += checks.reached();
+                invariantHits[i] += checks.reached();
                 applied.accept(i);
                 if (!checks.broken().isEmpty()) {
                     broken.add(Invariants.ALL.get(i).name());
                 }
+                // Most rules do not apply and leave the collector empty, so only a used one is replaced.
                 checks = new Checks();
             }
         }
@@ -147,37 +175,40 @@ public final class Oracle {
         if (events.isEmpty()) {
             return broken;
         }
-        BlockChange.count(events, blocks);
+        BlockChange.count(events, blockChanges);
         Monitor.Context context = Monitor.Context.of(before);
-        for (int i = 0; i < monitors.length; i++) {
+        for (int i = 0; i < monitorHits.length; i++) {
             Monitor monitor = Monitors.ALL.get(i);
             Checks checks = new Checks();
             monitor.rule().judge(context, events, checks);
-            monitors[i] += checks.reached();
-            monitorsMet |= checks.reached() > 0 ? 1 << i : 0;
+            monitorHits[i] += checks.reached();
+            if (checks.reached() > 0) {
+                monitorsMet |= 1 << i;
+            }
             if (!checks.broken().isEmpty()) {
                 broken.add(monitor.name());
             }
         }
-        review(context, events);
+        judgeReviewRules(context, events);
         return broken;
     }
 
-    private void review(Monitor.Context context, List<HardwareEvent> events) {
+    /** Evaluates the monitors that only ask for review, and records those that are broken. */
+    private void judgeReviewRules(Monitor.Context context, List<HardwareEvent> events) {
         for (int i = 0; i < Monitors.FOR_REVIEW.size(); i++) {
             Monitor monitor = Monitors.FOR_REVIEW.get(i);
             Checks checks = new Checks();
             monitor.rule().judge(context, events, checks);
             if (!checks.broken().isEmpty()) {
                 forReview.add(monitor.name());
-                monitorsMet |= 1 << (monitors.length + i);
+                monitorsMet |= 1 << (monitorHits.length + i);
             }
         }
     }
 
     /** How often an invariant's precondition was met, by index in {@link Invariants#ALL}. */
     public long preconditions(int invariant) {
-        return invariants[invariant];
+        return invariantHits[invariant];
     }
 
     /**
@@ -198,12 +229,12 @@ public final class Oracle {
 
     /** Reports the coverage counts. */
     void report(Observer observer) {
-        for (int i = 0; i < invariants.length; i++) {
-            observer.judged(Invariants.ALL.get(i).name(), invariants[i]);
+        for (int i = 0; i < invariantHits.length; i++) {
+            observer.judged(Invariants.ALL.get(i).name(), invariantHits[i]);
         }
-        for (int i = 0; i < monitors.length; i++) {
-            observer.judged(Monitors.ALL.get(i).name(), monitors[i]);
+        for (int i = 0; i < monitorHits.length; i++) {
+            observer.judged(Monitors.ALL.get(i).name(), monitorHits[i]);
         }
-        blocks.forEach(observer::changed);
+        blockChanges.forEach(observer::changed);
     }
 }

@@ -16,8 +16,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The {@link StepChecker}'s rule in pieces, for searches that try many steps in one state. The two sides must match
- * before each step. A piece that fails proves nothing: the step then goes to the checker.
+ * Fast checks for searches that try many steps from one state. Each method does one part of what the
+ * {@link StepChecker} does, so that a search can skip the parts whose answer it already knows. The specification and
+ * the implementation must be in the same state before each step.
+ *
+ * <p>These checks can pass a step, but never fail it. If one of them returns false or {@link #WRONG}, the search calls
+ * {@link #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. No method passes on an
+ * exception of the design: it is kept for that call.
+ *
+ * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes.
  */
 public final class QuickChecks {
     /** In place of a rejection's ordinal: the operation is enabled. */
@@ -31,6 +38,8 @@ public final class QuickChecks {
     private final EventLog log;
     private final MonitorCache monitors;
     private final Oracle oracle = new Oracle();
+
+    /** The {@code ResultCode} of the last step. */
     private long lastResultCode;
 
     /** The exception of the last step, or of a check after it. */
@@ -66,21 +75,25 @@ public final class QuickChecks {
     }
 
     /**
-     * A step with a race, after the checks of its hardware events.
+     * What happened in a step that raced with another CPU's access.
      *
-     * @param monitorsMet as from {@link #step}, but only those that the race itself meets
-     * @param mark the hardware update, or null if the access changed no PTE
-     * @param overlapped whether the race came to its moment, so that there may be a later one
+     * @param result the implementation's result
+     * @param monitorsMet the {@link Oracle#monitorsMet} of the other CPU's events, or {@link #WRONG}
+     * @param mark the update of the young or dirty bit by hardware, or null if the access changed no PTE
+     * @param overlapped see {@link Implementation#raceOverlapped}
      */
     public record Race(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
 
-    /** Like {@link #step}, for a step whose result depends on its race. */
+    /**
+     * Runs a step with its race, and checks the hardware events. The caller checks the result, because it depends on
+     * the order of step and access.
+     */
     public Race race(Raced op, Machine before) {
         try {
             Result answer = Abstraction.result(run(Binding.of(op), op));
-            boolean holds = monitors.judge(before, log) != WRONG
+            boolean monitorsHold = monitors.judge(before, log) != WRONG
                     && oracle.judge(before, log.raceEvents()).isEmpty();
-            return new Race(answer, holds ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
+            return new Race(answer, monitorsHold ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
             return new Race(Result.OK, WRONG, null, /* overlapped= */ false);
@@ -129,7 +142,7 @@ public final class QuickChecks {
         return lastResultCode;
     }
 
-    /** Appends the last step's writes, and the blocks that they have left. */
+    /** Appends the last step's hardware events, and the contpte blocks that it has written, to a cache key. */
     public void appendLastStep(LongArrayList key) {
         log.appendTo(key);
     }
@@ -142,9 +155,7 @@ public final class QuickChecks {
      */
     public boolean isConsistent(Machine spec) {
         try {
-            if (!impl.matchesExactly(spec)
-                    && !(impl.machine(spec).equals(spec)
-                            && impl.accounting(spec).equals(impl.expectedAccounting(spec)))) {
+            if (!impl.matchesExactly(spec) && !matchesWithTolerances(spec)) {
                 return false;
             }
             kernel.checkRep();
@@ -153,6 +164,11 @@ public final class QuickChecks {
             lastFailure = Thrown.caught(e);
             return false;
         }
+    }
+
+    /** The slow comparison, which permits the invisible differences that {@link Abstraction} lists. */
+    private boolean matchesWithTolerances(Machine spec) {
+        return impl.machine(spec).equals(spec) && impl.accounting(spec).equals(impl.expectedAccounting(spec));
     }
 
     /** Whether the implementation is exactly in this state, and every property holds. */
@@ -183,7 +199,10 @@ public final class QuickChecks {
         }
     }
 
-    /** Whether the counters that snapshots omit are correct. Equal snapshots can hide different counts. */
+    /**
+     * Whether the kernel's derived counters are correct. Snapshots omit those, so a search must check them even when it
+     * reaches a snapshot that it has seen before.
+     */
     public boolean isCounted() {
         try {
             kernel.checkCounts();
@@ -205,8 +224,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Hands the last step to the checker. A second run of it could hide the failure of a design that is not
-     * deterministic.
+     * Lets the checker judge the step that has just run, from its recorded result or exception. The step is not run
+     * again, because a design that is not deterministic might pass the second time.
      */
     public JudgedStep judgeLastStep(StepChecker checker, Op op, Machine before, int number) {
         Throwable failure = lastFailure;

@@ -12,9 +12,15 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tries one step with a race at each access that the design really makes: a store or load before each write of a PTE
- * that hardware can mark, and each change of a contpte block before each read of a lockless reader. A design need not
- * be copyable, so each try boots it again. Not thread-safe.
+ * Looks for a race that makes one step fail. The step first runs alone, to see which PTEs the design writes. It then
+ * runs once for each of these races:
+ *
+ * <ul>
+ *   <li>another CPU stores or loads just before a write to a PTE whose young or dirty bit hardware could set;
+ *   <li>a lockless reader (GUP-fast) reads a contpte block that the step changes, at each possible moment.
+ * </ul>
+ *
+ * <p>A design need not support snapshots, so each try boots it again and replays the earlier steps. Not thread-safe.
  */
 public final class RaceSweep {
     private final Bounds bounds;
@@ -35,10 +41,10 @@ public final class RaceSweep {
      * @param before the state after those
      */
     public Op worst(List<Op> earlier, Machine before, Op op) {
-        Implementation alone = after(earlier);
-        if (new QuickChecks(alone, monitors)
-                        .step(Binding.of(op), op, before, op.apply(before).result())
-                == QuickChecks.WRONG) {
+        Implementation alone = bootAndReplay(earlier);
+        QuickChecks checks = new QuickChecks(alone, monitors);
+        boolean failsAlone = checks.step(Binding.of(op), op, before, op.apply(before).result()) == QuickChecks.WRONG;
+        if (failsAlone) {
             return op;
         }
         for (PteRace first : alone.raceWindows().atEachWrite()) {
@@ -50,17 +56,16 @@ public final class RaceSweep {
         return op;
     }
 
-    /** Tries a load or store at its one moment, and a reader at every later one too. */
+    /**
+     * Returns the step with this race if it then fails, or else null. A load or store has only one moment. A lockless
+     * reader is tried at each later moment too, until the step has no more.
+     */
     private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
         for (PteRace race = first; ; race = race.at(/* countsWrites= */ false, race.number() + 1)) {
             Raced raced = new Raced(op, race);
-            QuickChecks quick = new QuickChecks(after(earlier), monitors);
+            QuickChecks quick = new QuickChecks(bootAndReplay(earlier), monitors);
             QuickChecks.Race run = quick.race(raced, before);
-            if (!isPlainlyRight(op, race, before, run, quick)
-                    && new StepChecker(after(earlier), compare, new Oracle())
-                                    .step(raced, before, 1)
-                                    .divergence()
-                            != null) {
+            if (!passesQuickChecks(op, race, before, run, quick) && failsFullCheck(earlier, before, raced)) {
                 return raced;
             }
             if (race.access() != RacingAccess.GUP || !run.overlapped()) {
@@ -69,17 +74,27 @@ public final class RaceSweep {
         }
     }
 
-    private static boolean isPlainlyRight(
-            Op op, PteRace race, Machine before, QuickChecks.Race run, QuickChecks quick) {
-        HardwareEvent.Marked mark = run.mark();
-        return run.monitorsMet() != QuickChecks.WRONG
-                && (mark == null
-                        || race.outcomes(before, mark.contiguous(), op::apply).stream()
-                                .anyMatch(allowed -> allowed.result().equals(run.result())
-                                        && quick.isConsistent(allowed.machine())));
+    private boolean failsFullCheck(List<Op> earlier, Machine before, Raced raced) {
+        StepChecker checker = new StepChecker(bootAndReplay(earlier), compare, new Oracle());
+        return checker.step(raced, before, 1).divergence() != null;
     }
 
-    private Implementation after(List<Op> steps) {
+    /** Whether no monitor is broken, and result and state are those of an allowed order of step and access. */
+    private static boolean passesQuickChecks(
+            Op op, PteRace race, Machine before, QuickChecks.Race run, QuickChecks quick) {
+        if (run.monitorsMet() == QuickChecks.WRONG) {
+            return false;
+        }
+        HardwareEvent.Marked hardwareUpdate = run.mark();
+        if (hardwareUpdate == null) {
+            return true;
+        }
+        return race.outcomes(before, hardwareUpdate.contiguous(), op::apply).stream()
+                .anyMatch(allowed -> allowed.result().equals(run.result()) && quick.isConsistent(allowed.machine()));
+    }
+
+    /** Boots the design, and runs steps that have passed before. */
+    private Implementation bootAndReplay(List<Op> steps) {
         Implementation impl = new Implementation(design.boot(bounds), bounds);
         try {
             steps.forEach(op -> impl.call(Binding.of(op), op));

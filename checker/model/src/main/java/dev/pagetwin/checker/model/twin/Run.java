@@ -25,7 +25,8 @@ public record Run(
         if (run.divergence() == null || ModelSize.comparesInReplay(bounds, end - 1, ops.size())) {
             return run;
         }
-        // The states may have differed ever since the last comparison.
+        // A long replay compares the states only now and then, so they may have differed since the last comparison.
+        // Run again, and compare after each step from there on.
         return of(bounds, design, compare, run.ops(), end - ModelSize.stepsPerComparison(bounds));
     }
 

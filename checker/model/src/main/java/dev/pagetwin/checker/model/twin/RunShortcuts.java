@@ -11,14 +11,14 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The two cheaper ways in which a long run takes a step. A step that does not pass here goes to the
- * {@link StepChecker}.
+ * Two cheaper ways to take a step, which a {@link Twin} uses in long runs. Both can only pass a step. If their checks
+ * do not hold, they hand the step to the {@link StepChecker}, which decides.
  */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
-     * Passes a step without the invariants of states if it ends exactly in the specification's state. There they would
-     * judge the specification and not the design, so {@code before} must be a state that the specification reaches
-     * alone.
+     * Takes a step, and skips the state invariants if the implementation ends exactly in the specification's state. In
+     * such a state the invariants would only test the specification, not the design. This holds only if {@code before}
+     * is a state that the specification reaches without adopting a choice of the design.
      */
     JudgedStep stepQuickly(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> equalState(new TakenStep(before, op, allowed)));
@@ -32,9 +32,14 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         return step(op, before, number, allowed -> stateWithActualTags(allowed.machine()));
     }
 
-    /** @param accepted gives the next state for the allowed outcome, or null if the checker must decide */
-    private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> accepted) {
-        boolean hasShortcut = compare == Compare.REFINEMENT || compare == Compare.STATE && op.guard(before) == null;
+    /**
+     * Runs a step, and checks its result and its hardware events.
+     *
+     * @param checkState checks the state: maps the allowed outcome to the next state, or to null if the checker must
+     *     decide
+     */
+    private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> checkState) {
+        boolean hasShortcut = compare == Compare.REFINEMENT || (compare == Compare.STATE && op.guard(before) == null);
         if (!hasShortcut) {
             return checker.step(op, before, number);
         }
@@ -44,16 +49,21 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             boolean ranAsAllowed = answer.equals(allowed.result())
                     && !allowed.lostDirtyBit()
                     && oracle.judge(before, impl.events()).isEmpty();
-            Machine after = ranAsAllowed ? accepted.apply(allowed.outcome()) : null;
+            Machine after = ranAsAllowed ? checkState.apply(allowed.outcome()) : null;
             if (after == null) {
                 return checker.judge(op, before, answer, number);
             }
-            return JudgedStep.passed(answer, impl.adopted(after), allowed.byChoice() || after != allowed.machine());
+            boolean differsFromReference = allowed.byChoice() || after != allowed.machine();
+            return JudgedStep.passed(answer, impl.adopted(after), differsFromReference);
         } catch (Throwable e) {
             return checker.crashed(op.apply(before), e, number);
         }
     }
 
+    /**
+     * The specification's state after the step, if the implementation is exactly in it and the step invariants and the
+     * design's own invariants hold; otherwise null.
+     */
     private @Nullable Machine equalState(TakenStep step) {
         Machine spec = step.after();
         if (!impl.matchesExactly(spec)
@@ -65,6 +75,11 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         return spec;
     }
 
+    /**
+     * The specification's state with the tags that the implementation's pages really have. Null if the use of tag
+     * storage differs, if the tags differ where the comparison permits no choice, or if a newly mapped page has wrong
+     * tags.
+     */
     private @Nullable Machine stateWithActualTags(Machine spec) {
         if (spec.managed() && !impl.matchesTagStorage(spec)) {
             return null;

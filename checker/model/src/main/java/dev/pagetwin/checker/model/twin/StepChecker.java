@@ -34,6 +34,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
  * cost, and leave all others to it.
+ *
+ * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
+ * <em>promise</em> ({@link DesignPromise}) is something that every design must guarantee, whatever it chooses.
+ * {@link Compare} selects how strict the comparison is: with {@code STATE} any difference fails, and with
+ * {@code REFINEMENT} only a broken promise or property does.
  */
 public final class StepChecker {
     private final Implementation impl;
@@ -88,7 +93,12 @@ public final class StepChecker {
         }
     }
 
-    /** @param op the step, or null to judge a state alone */
+    /**
+     * Observes the implementation's state, compares it with the allowed outcome, and checks every property.
+     *
+     * @param op the step, or null to judge a state alone
+     * @param answer the implementation's result
+     */
     private JudgedStep judge(
             @Nullable Op op, Machine before, Allowed allowed, Result answer, List<HardwareEvent> events, int number) {
         Machine spec = allowed.machine();
@@ -107,17 +117,18 @@ public final class StepChecker {
         broken.addAll(impl.ownProperties().broken(after.machine()));
         if (compare.refines()) {
             broken.removeIf(property -> Refinement.permits(property, after.machine(), after.accounting(), events));
-            // An invariant says more than a promise, so a promise is named only if no invariant is broken.
+            // An invariant's name tells the user more, so a promise is named only if no invariant is broken.
             if (broken.isEmpty()) {
                 broken.addAll(brokenPromise(allowed, answer, after));
             }
         }
 
-        if (!broken.isEmpty()
-                || !compare.refines() && !differences(allowed, answer, after).isEmpty()) {
+        boolean mustBeEqual = !compare.refines();
+        if (!broken.isEmpty() || (mustBeEqual && !differences(allowed, answer, after).isEmpty())) {
             return JudgedStep.failed(
                     allowed.outcome(), Divergence.of(number, differences(allowed, answer, after), broken));
         }
+        // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
         boolean differs = allowed.byChoice() || !after.machine().equals(spec);
         return JudgedStep.passed(answer, impl.adopted(after.machine()), differs);
@@ -143,8 +154,8 @@ public final class StepChecker {
     }
 
     /**
-     * Counting the holders of each page takes quadratic time. A large machine does without it if its mappings and
-     * counts are the specification's.
+     * The names of the state invariants that the observed state breaks. Those that count the holders of each page take
+     * quadratic time, so a large machine skips them if its mappings and counts equal the specification's.
      */
     private List<String> brokenInvariants(Machine spec, Observed after) {
         boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
@@ -156,8 +167,8 @@ public final class StepChecker {
     }
 
     /**
-     * The strict comparison also forbids a change between two steps, and any change of internal state by a rejected
-     * step.
+     * Runs and judges a step for {@link Compare#STATE}. This adds two checks: the state must not have changed since the
+     * previous step, and a rejected step must not change even the kernel's internal state.
      */
     private JudgedStep stepStrictly(Op op, Machine before, int number) {
         List<Difference> changes = new ArrayList<>();
@@ -176,6 +187,7 @@ public final class StepChecker {
         return changes.isEmpty() ? judged : judged.failedBy(changes, number);
     }
 
+    /** Fails a step that has passed so far, if a call cannot finish or teardown leaks from the state after it. */
     private JudgedStep checkProgress(JudgedStep passed, int number) {
         Stall stall = impl.stall();
         if (stall != null && !stall.proven()) {
@@ -188,11 +200,12 @@ public final class StepChecker {
     /** Fails a step in which the implementation has thrown, be it while it ran or while it was observed. */
     JudgedStep crashed(Outcome specified, Throwable thrown, int number) {
         Throwable failure = Thrown.caught(thrown);
-        List<String> broken = compare.refines() ? List.of(brokenBy(failure)) : List.of();
+        List<String> broken = compare.refines() ? List.of(propertyBrokenBy(failure)) : List.of();
         return JudgedStep.failed(specified, Divergence.thrown(number, failure, broken));
     }
 
-    private static String brokenBy(Throwable thrown) {
+    /** The name of the property that an exception violates, judged by its type and by those of its causes. */
+    private static String propertyBrokenBy(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {
                 return "NoLeakedTagStorage";

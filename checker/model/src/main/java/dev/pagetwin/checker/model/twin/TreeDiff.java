@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Structural diff of two records: lists the paths of differing fields in declaration order. */
+/**
+ * Compares two records of the same type field by field, and descends into nested records and maps. Each differing leaf
+ * becomes a {@link Difference} with a path such as {@code mm A / pte v0 / dirty}, in declaration order.
+ */
 final class TreeDiff {
     /** The label of one map entry, by the name of the map's field. */
     static final Map<String, String> ONE = Map.ofEntries(
@@ -44,7 +47,7 @@ final class TreeDiff {
     /** The differences between two records of one type. */
     public static List<Difference> between(Record spec, Record impl) {
         TreeDiff diff = new TreeDiff();
-        diff.records(List.of(), spec, impl);
+        diff.compareRecords(List.of(), spec, impl);
         return diff.found;
     }
 
@@ -53,35 +56,37 @@ final class TreeDiff {
         return LABELS.getOrDefault(component.getName(), component.getName());
     }
 
-    private void records(List<Part> path, Record spec, Record impl) {
+    private void compareRecords(List<Part> path, Record spec, Record impl) {
         for (RecordComponent component : Records.components(spec)) {
             Part field = new Part(label(component), "");
-            values(path, field, Records.get(spec, component), Records.get(impl, component));
+            compareValues(path, field, Records.get(spec, component), Records.get(impl, component));
         }
     }
 
-    private void values(List<Part> path, Part part, @Nullable Object spec, @Nullable Object impl) {
+    /** Compares the two values of {@code part}, which is a field or a map entry below {@code path}. */
+    private void compareValues(List<Part> path, Part part, @Nullable Object spec, @Nullable Object impl) {
         if (Objects.equals(spec, impl)) {
             return;
         }
         if (spec instanceof IdMap<?, ?> s && impl instanceof IdMap<?, ?> i) {
-            maps(path, ONE.getOrDefault(part.toString(), part.toString()), s, i);
+            compareMaps(path, ONE.getOrDefault(part.toString(), part.toString()), s, i);
             return;
         }
         List<Part> childPath = new ArrayList<>(path);
         childPath.add(part);
-        boolean leaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
-        if (!leaf && spec instanceof Record s && impl instanceof Record i) {
-            records(childPath, s, i);
+        boolean isLeaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
+        if (!isLeaf && spec instanceof Record s && impl instanceof Record i) {
+            compareRecords(childPath, s, i);
         } else {
             found.add(new Difference(new StatePath(childPath), ValueText.text(spec), ValueText.text(impl)));
         }
     }
 
-    private void maps(List<Part> path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
+    /** Compares two maps for every possible key. An entry is labelled with {@code singular} and its key. */
+    private void compareMaps(List<Part> path, String singular, IdMap<?, ?> spec, IdMap<?, ?> impl) {
         for (int i = 0; i < spec.universe().size(); i++) {
             String symbol = spec.universe().get(i).symbol();
-            values(path, new Part(singular, symbol), value(spec, i), value(impl, i));
+            compareValues(path, new Part(singular, symbol), value(spec, i), value(impl, i));
         }
     }
 

@@ -18,9 +18,15 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The specification and an implementation in lockstep. A step compares their results and states, and checks the
- * invariants, the hardware event monitors and the implementation's internal consistency. The first divergence ends the
- * run.
+ * The specification and an implementation in lockstep. Both boot the same machine and then take the same steps.
+ *
+ * <p>After each step the {@code StepChecker} compares the results and the states of the two sides. It also checks the
+ * invariants, the monitors (rules about PTE writes, TLB flushes and other hardware events) and the implementation's
+ * internal consistency. The first failure, called a {@link Divergence}, ends the run.
+ *
+ * <p>The specification leaves some choices to a design, such as when it restores tags. If the design makes another
+ * legal choice than the reference implementation, the specification <em>adopts</em> it: the next step starts from the
+ * state that the design has chosen.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
@@ -28,12 +34,20 @@ public final class Twin {
     private final @Nullable Design design;
 
     private final Compare compare;
+
+    /** Is told about each step, to measure coverage. */
     private final Observer observer;
+
+    /** Checks the invariants and the monitors. */
     private final Oracle oracle = new Oracle();
+
     private final Implementation impl;
     private final StepChecker checker;
     private final RunShortcuts shortcuts;
+
+    /** The specification's current state. */
     private Machine machine;
+
     private final List<Op> ops = new ArrayList<>();
     private final List<Result> results = new ArrayList<>();
     private @Nullable Divergence divergence;
@@ -89,7 +103,10 @@ public final class Twin {
         }
     }
 
-    /** The implementation itself throws this for a machine that it cannot model. One from a library is a crash. */
+    /**
+     * Whether the implementation has refused to boot a machine that it cannot model. It does so by throwing an
+     * {@code IllegalArgumentException} from its own code. The same exception from a library is a crash.
+     */
     private static boolean isRefusal(Throwable e) {
         StackTraceElement[] frames = e.getStackTrace();
         return e instanceof IllegalArgumentException && frames.length > 0 && Thrown.isOfImplementation(frames[0]);
@@ -168,54 +185,63 @@ public final class Twin {
      * @throws Unsupported if the progress check reaches its limit of states
      */
     public @Nullable Divergence step(Op op) {
-        Op taken = begin(op);
-        return reportState(advance(taken, checker.step(taken, machine, ops.size())));
+        Op taken = beginStep(op);
+        return reportConditions(finishStep(taken, checker.step(taken, machine, ops.size())));
     }
 
-    /** See {@link RunShortcuts#stepQuickly}. Once the design has made a choice of its own, this is a {@link #step}. */
+    /**
+     * Like {@link #step}, but skips the state invariants if both sides end in the same state; see
+     * {@link RunShortcuts#stepQuickly}. That is sound only until the specification has adopted a choice of the design,
+     * so from then on every check runs.
+     */
     @Nullable
     Divergence stepQuickly(Op op) {
         if (hasAdopted) {
             return step(op);
         }
-        Op taken = begin(op);
-        return reportState(advance(taken, shortcuts.stepQuickly(taken, machine, ops.size())));
+        Op taken = beginStep(op);
+        return reportConditions(finishStep(taken, shortcuts.stepQuickly(taken, machine, ops.size())));
     }
 
-    /** See {@link RunShortcuts#stepBriefly}. A bulk call and the order of a race show only in the whole state. */
+    /**
+     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepBriefly}. A bulk call and
+     * a step that races with a memory access get {@link #stepQuickly} instead, because their effects show only in the
+     * whole state.
+     */
     @Nullable
     Divergence stepBriefly(Op op) {
         if (Raced.accessDuring(op) != null || Raced.without(op) instanceof Bulk) {
             return stepQuickly(op);
         }
-        Op taken = begin(op);
-        return advance(taken, shortcuts.stepBriefly(taken, machine, ops.size()));
+        Op taken = beginStep(op);
+        return finishStep(taken, shortcuts.stepBriefly(taken, machine, ops.size()));
     }
 
     /** Judges the current state with every check. A divergence gets the number of the last step. */
     @Nullable
     Divergence checkState() {
-        return reportState(adopt(checker.judgeState(machine, ops.size())));
+        return reportConditions(adopt(checker.judgeState(machine, ops.size())));
     }
 
     /**
-     * Counts a step. A race that cannot happen in this state is dropped, as in a file that was written for another
-     * design.
+     * Records the next step, and returns the operation to run. That is {@code op} without its race if the race cannot
+     * happen now, as in a file of steps that was written for another design.
      */
-    private Op begin(Op op) {
+    private Op beginStep(Op op) {
         if (divergence != null) {
             throw new IllegalStateException("the run is over");
         }
         ops.add(op);
-        boolean races = op instanceof Raced raced
+        boolean canRace = op instanceof Raced raced
                 && !(raced.alone() instanceof Bulk)
                 && compare != Compare.RESULTS
                 && raced.race().isPossible(machine)
                 && op.guard(machine) == null;
-        return races ? op : Raced.without(op);
+        return canRace ? op : Raced.without(op);
     }
 
-    private @Nullable Divergence advance(Op op, JudgedStep judged) {
+    /** Records the result of a judged step, tells the observer, and moves to the state after the step. */
+    private @Nullable Divergence finishStep(Op op, JudgedStep judged) {
         Result result = judged.outcome().result();
         results.add(result);
         observer.stepped(machine, op, result);
@@ -225,6 +251,7 @@ public final class Twin {
         return adopt(judged);
     }
 
+    /** Makes the judged state the current one. Returns the failure, or null. */
     private @Nullable Divergence adopt(JudgedStep judged) {
         machine = judged.outcome().machine();
         hasAdopted |= judged.differs();
@@ -233,7 +260,11 @@ public final class Twin {
         return judged.divergence();
     }
 
-    private @Nullable Divergence reportState(@Nullable Divergence failure) {
+    /**
+     * Unless the step has failed, tells the observer which of the design's "sometimes" conditions hold now. Returns
+     * {@code failure} unchanged.
+     */
+    private @Nullable Divergence reportConditions(@Nullable Divergence failure) {
         if (failure == null) {
             impl.ownProperties().reached(machine).forEach(observer::sometimes);
         }

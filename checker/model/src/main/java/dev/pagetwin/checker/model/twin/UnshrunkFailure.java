@@ -35,7 +35,10 @@ public final class UnshrunkFailure extends RuntimeException {
         this.run = new Run(List.copyOf(ops), specifiedResults(bounds, ops), divergence);
     }
 
-    /** A counterexample needs a step, and any first step fails. */
+    /**
+     * A crash during boot. A counterexample needs at least one step and any first step would fail, so an mmap stands
+     * in.
+     */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
         List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ false));
         Divergence divergence = Divergence.thrown(1, crash, List.of());
@@ -43,7 +46,11 @@ public final class UnshrunkFailure extends RuntimeException {
                 "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
     }
 
-    /** @param loop the method that does not return from the last of the steps */
+    /**
+     * An endless loop in the last of the steps.
+     *
+     * @param loop the method that does not return
+     */
     static UnshrunkFailure endless(
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
         Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), List.of());
@@ -72,7 +79,8 @@ public final class UnshrunkFailure extends RuntimeException {
     }
 
     /**
-     * Whether the {@link Watchdog} has given up. Among several threads, it is a matter of chance which is stuck first.
+     * Whether the failure is an endless loop that the {@link Watchdog} has detected. If several threads search, it is a
+     * matter of chance which of them gets stuck first.
      */
     public boolean isEndless() {
         return isEndless;

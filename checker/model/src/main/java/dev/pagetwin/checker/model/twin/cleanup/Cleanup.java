@@ -40,13 +40,22 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a run: finishes the calls, reads every page back, and frees everything. A design may hold tags anywhere while a
- * page is in transit, so many losses show only when it is mapped again, and leaks only when swap is empty.
+ * Ends a run with steps that bring hidden bugs to light. A design may keep tags anywhere while a page is swapped out or
+ * migrating, so many losses show only when the page is mapped again, and leaks show only when everything is freed.
  *
- * <p>Like the progress checks of the exhaustive search, the cleanup also uses operations that the preset disables. A
- * stress run uses its parts between rounds.
+ * <ol>
+ *   <li>Finish all calls in progress.
+ *   <li>Read back every mapped page, from swap if necessary.
+ *   <li>Unmap everything, and read back the shmem pages that no process had mapped.
+ *   <li>Free the rest, and end a running swapoff.
+ *   <li>With dynamic tag storage, store data in each block, to see that the design gives it up.
+ * </ol>
+ *
+ * <p>These are ordinary steps of the {@link LiveRun}, so each is checked. They may include operations that the run's
+ * preset (its named configuration) disables. A stress run also calls single parts of the cleanup between its rounds.
  */
 public final class Cleanup {
+    /** How many tags of each page are loaded if only the results of steps are compared. */
     private static final int GRANULES_LOADED = 4;
 
     private final LiveRun run;
@@ -80,10 +89,11 @@ public final class Cleanup {
     }
 
     /**
-     * Takes the steps of the cleanup, as far as the run's limit and restriction let it.
+     * Compares the whole states, and then takes the steps of the cleanup, as far as the run's step limit and the user's
+     * restriction of operations permit.
      *
-     * @throws IllegalStateException if the cleanup finds no way on. Its steps follow the specification, so that is no
-     *     bug of a design
+     * @throws IllegalStateException if the cleanup gets stuck. Its steps follow the specification, so that is a bug of
+     *     pagetwin and not of the design
      */
     public void append() {
         run.checkState();
@@ -91,9 +101,9 @@ public final class Cleanup {
     }
 
     /**
-     * The cleanup without its first comparison, for a run that goes on afterwards.
+     * Like {@link #append}, but without the first comparison. For a run that goes on afterwards.
      *
-     * @param survivor the process that is to remain, or null for the last
+     * @param survivor the process that is to stay alive, or null to keep whichever teardown leaves
      * @throws IllegalStateException as {@link #append} does
      */
     public void appendKeeping(@Nullable MmId survivor) {
@@ -108,6 +118,7 @@ public final class Cleanup {
                 call(new Exit(mm));
             }
         }
+        // Stop before teardown punches holes into the shmem file, whose remaining pages are still to be read.
         tearDownUntil(op -> op instanceof Punch);
         readShmemBack(unread);
         tearDown();
@@ -117,6 +128,7 @@ public final class Cleanup {
         require(leftOver(run.machine()).isEmpty(), "free everything");
     }
 
+    /** Throws if a task was not done, unless the end of the run or the user's restriction explains that. */
     private void require(boolean done, String task) {
         if (!done && !run.isOver() && !run.wasRestricted()) {
             throw new IllegalStateException("the cleanup of a run cannot " + task + " after step "
@@ -125,7 +137,10 @@ public final class Cleanup {
         }
     }
 
-    /** Ends every call and all work on folios, also what fails. A swapoff goes on. */
+    /**
+     * Finishes every call and unlocks every folio, and carries on after a step that returns an error. A running swapoff
+     * is left running.
+     */
     public void finishCalls() {
         boolean finished = false;
         while (!finished && !run.isOver()) {
@@ -133,7 +148,11 @@ public final class Cleanup {
         }
     }
 
-    /** Reads the pages of all VMAs that are, or are not, in swap. Removes those of shmem from {@code unread}. */
+    /**
+     * Reads either the swapped-out or the other pages of all VMAs.
+     *
+     * @param unread the offsets of the shmem pages that are still to be read; those that are read here are removed
+     */
     private void readMappings(boolean inSwap, List<Offset> unread) {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va va : run.machine().mm(mm).vmas().keys()) {
@@ -148,21 +167,21 @@ public final class Cleanup {
     }
 
     /**
-     * Returns whether a page is mapped at the address in the end. One for which no frame can be freed stays in swap,
-     * where its saved tags are judged.
+     * Reads back the page at an address, and returns whether it is mapped in the end. A page for which no frame can be
+     * freed stays in swap, where the comparison of states checks its saved tags.
      */
     private boolean read(MmId mm, Va va) {
         if (run.isOver()) {
             return false;
         }
         readBack(mm, va);
-        if (isOutOfReach(mm, va) && Finishing.isOutOfMemory(run.machine())) {
+        if (isInaccessible(mm, va) && Finishing.isOutOfMemory(run.machine())) {
             releaseHeldPages();
             readBack(mm, va);
         }
-        require(!isOutOfReach(mm, va) || lacksMemory(mm, va), "read every page");
+        require(!isInaccessible(mm, va) || lacksMemory(mm, va), "read every page");
         if (run.twin().comparison() == Compare.RESULTS) {
-            load(mm, va);
+            loadDataAndTags(mm, va);
         }
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
     }
@@ -200,14 +219,11 @@ public final class Cleanup {
         offsets.sort(Comparator.comparing(offset -> run.machine().file().swapped(offset) != null));
         for (Offset offset : offsets) {
             SharedFile file = run.machine().file();
-            if (file.entries().has(offset)
-                    && call(new Shmem.Mmap(
-                            mm,
-                            va,
-                            1,
-                            offset,
-                            Prot.RW,
-                            /* mte= */ !file.ghost().at(offset).tags().isZero()))) {
+            if (!file.entries().has(offset)) {
+                continue;
+            }
+            boolean expectsTags = !file.ghost().at(offset).tags().isZero();
+            if (call(new Shmem.Mmap(mm, va, 1, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
                 read(mm, va);
                 call(new Munmap(mm, va, 1));
@@ -216,18 +232,21 @@ public final class Cleanup {
         }
     }
 
-    private void load(MmId mm, Va va) {
+    /** Loads a page's data and its first tags, so that they appear as results of steps. */
+    private void loadDataAndTags(MmId mm, Va va) {
         run.takeIfEnabled(new Load(mm, va));
-        for (int granule = 0;
-                granule < Math.min(GRANULES_LOADED, run.machine().bounds().granules());
-                granule++) {
+        int granules = Math.min(GRANULES_LOADED, run.machine().bounds().granules());
+        for (int granule = 0; granule < granules; granule++) {
             run.takeIfEnabled(new Ldg(mm, va, granule));
         }
     }
 
-    /** Makes a page accessible. That is enough where states are compared, since those have all tags of such a page. */
+    /**
+     * Makes the page at an address accessible, and frees other pages if memory is short. No load is needed where states
+     * are compared, because the comparison covers all data and tags of an accessible page.
+     */
     public void readBack(MmId mm, Va va) {
-        if (run.isOver() || !isOutOfReach(mm, va)) {
+        if (run.isOver() || !isInaccessible(mm, va)) {
             return;
         }
         Vma vma = run.machine().mm(mm).vmas().at(va);
@@ -245,14 +264,17 @@ public final class Cleanup {
     }
 
     /** Whether the page at an address is in swap, waits for tag storage, or has {@code PROT_NONE}. */
-    private boolean isOutOfReach(MmId mm, Va va) {
+    private boolean isInaccessible(MmId mm, Va va) {
         Machine m = run.machine();
-        return m.mm(mm).ptes().get(va) instanceof Pte.Present entry
-                        && (entry.waits() || !entry.prot().readable())
-                || KernelGoals.slotAt(m, mm, va) != null;
+        boolean isPresentButInaccessible = m.mm(mm).ptes().get(va) instanceof Pte.Present entry
+                && (entry.waits() || !entry.prot().readable());
+        return isPresentButInaccessible || KernelGoals.slotAt(m, mm, va) != null;
     }
 
-    /** Swap can hold more pages than memory, so the pages that were read make room for the others. */
+    /**
+     * Frees the pages that are in memory. Swap can hold more pages than memory, so those that were already read must
+     * make room for the others.
+     */
     public void discardResidentPages() {
         finishCalls();
         for (MmId mm : run.machine().mms().keys()) {
@@ -292,13 +314,20 @@ public final class Cleanup {
 
     private void tearDownUntil(Predicate<Op> stopsBefore) {
         Op op = Teardown.next(run.machine());
-        while (op != null && !stopsBefore.test(op) && (call(wholeRange(op)) || call(op))) {
+        while (op != null && !stopsBefore.test(op)) {
+            boolean began = call(widenMunmap(op)) || call(op);
+            if (!began) {
+                return;
+            }
             op = Teardown.next(run.machine());
         }
     }
 
-    /** Teardown unmaps single pages, which would take thousands of steps in a stress run. */
-    private Op wholeRange(Op op) {
+    /**
+     * Widens an munmap of one page to all adjacent mapped pages; returns any other step unchanged. Unmapping page by
+     * page would take thousands of steps in a stress run.
+     */
+    private Op widenMunmap(Op op) {
         if (!(op instanceof Munmap munmap)) {
             return op;
         }
@@ -320,7 +349,12 @@ public final class Cleanup {
         }
     }
 
-    /** A design may keep idle blocks of tag storage. It must give each of them up when data needs it. */
+    /**
+     * Stores data in blocks of dynamic tag storage, and frees it again. A design may keep idle blocks reserved for
+     * tags, but must give each of them up when data needs it.
+     *
+     * @param blocks selects the blocks, by their first frame
+     */
     public void reuseTagStorage(Predicate<Pfn> blocks) {
         if (!run.machine().managed()) {
             return;
@@ -338,9 +372,11 @@ public final class Cleanup {
                             .limit(addresses.size())
                             .map(block::plus)
                             .toList();
+                    // Each frame needs an address. The VMAs are kept for the next block.
                     while (mapped.size() < frames.size()) {
-                        mapped.add(addresses.get(mapped.size()));
-                        call(new Mmap(mm, mapped.get(mapped.size() - 1), 1, Prot.RW, /* mte= */ false));
+                        Va va = addresses.get(mapped.size());
+                        mapped.add(va);
+                        call(new Mmap(mm, va, 1, Prot.RW, /* mte= */ false));
                     }
                     storeData(mm, mapped, frames);
                 }
@@ -350,8 +386,8 @@ public final class Cleanup {
     }
 
     /**
-     * Each store dirties the block again, if the design has cleaned it at an allocation or at the free of another
-     * frame.
+     * Faults each frame in at its address, and then stores to each and frees it. The store comes just before the free,
+     * so that the block has dirty cache lines even if the design has cleaned it at an allocation or at an earlier free.
      */
     private void storeData(MmId mm, List<Va> addresses, List<Pfn> frames) {
         List<Va> populated = new ArrayList<>();

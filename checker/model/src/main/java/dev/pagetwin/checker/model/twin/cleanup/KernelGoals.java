@@ -16,6 +16,7 @@ import dev.pagetwin.spec.op.access.Fault;
 import dev.pagetwin.spec.op.access.Load;
 import dev.pagetwin.spec.op.access.Store;
 import dev.pagetwin.spec.op.catalog.Finishing;
+import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.fork.Cow;
 import dev.pagetwin.spec.op.fork.ForkCopy;
@@ -51,15 +52,28 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel's work as goals. Each lists the steps that may help, and the specification's guards say which of them
- * does. So a goal works from any state, at any size, and whatever the design has chosen. Where the kernel has a choice,
- * this class always makes the same one. A random search overrides that.
+ * Plays the kernel's part in a run: finds the steps that carry out a task such as "swap this page out" or "finish all
+ * calls". The {@link Cleanup} and the random tests use it.
+ *
+ * <p>Each task is a {@link Goal}, a function from the current state to the next step. A goal does not follow a fixed
+ * script. It lists the steps that could help, and takes the first one that is <em>enabled</em>, which means that the
+ * specification's guard accepts it in this state. So a goal works from any state, on a machine of any size, and
+ * whatever the design has chosen before.
+ *
+ * <p>Where the kernel has a choice, this class always makes the same one. Random tests override the protected methods
+ * to vary it. Throughout, {@code m} is the specification's state, and the argument {@code OK} lets an allocation
+ * succeed.
  */
 public class KernelGoals {
-    /** For each process, the steps that go on with its call and have nothing to choose. */
+    /** Caches {@link #plainCallSteps} for each process. */
     private static final Map<MmId, Op[]> PLAIN_CALL_STEPS = new ConcurrentHashMap<>();
 
+    /** The order of a single page. */
+    private static final int ORDER_0 = 0;
+
+    /** Accepts the operations that the user allows. */
     private final Predicate<Op> allowed;
+
     private final Placement frames;
     private final Placement slots;
 
@@ -91,14 +105,14 @@ public class KernelGoals {
         return 0;
     }
 
-    /** The indices of the frames that data takes in an idle block of tag storage with so many frames. */
+    /** Chooses the frames of an idle tag storage block in which the cleanup stores data, as indices into the block. */
     protected List<Integer> framesForData(int blockPages) {
         return List.of(0);
     }
 
     /** The step that populates an anonymous address, or null if no frame is free. */
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
-        return withFrames(m, 0, page -> new Fault(mm, va, write, page));
+        return withFrames(m, ORDER_0, page -> new Fault(mm, va, write, page));
     }
 
     // ---- goals
@@ -110,8 +124,9 @@ public class KernelGoals {
             if (!m.alive(mm) || !m.mm(mm).vmas().has(va) || access.guard(m) == null) {
                 return null;
             }
-            Op own = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
-            return own == null ? finishingStep(m) : own;
+            Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
+            // If the process has to wait, finish the work of others that blocks it.
+            return ownStep == null ? finishingStep(m) : ownStep;
         };
     }
 
@@ -125,7 +140,7 @@ public class KernelGoals {
         if (offset != null) {
             return m.file().entries().has(offset)
                     ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
-                    : withFrames(m, 0, page -> new Shmem.Add(offset, page));
+                    : withFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
         }
         if (pte == null) {
             return anonymousFault(m, mm, va, write);
@@ -134,10 +149,11 @@ public class KernelGoals {
             return first(m, new SwapIn.Lookup(mm, va));
         }
         if (pte instanceof Pte.Zero) {
-            return withFrames(m, 0, page -> new ZeroPage.Cow(mm, va, page));
+            return withFrames(m, ORDER_0, page -> new ZeroPage.Cow(mm, va, page));
         }
+        // The page is present, so this is a write to a read-only PTE: reuse the page, or copy it.
         Op reuse = first(m, new Cow.Reuse(mm, va), new Pmd.Reuse(mm, va));
-        return reuse != null ? reuse : withFrames(m, 0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
+        return reuse != null ? reuse : withFrames(m, ORDER_0, page -> new Cow.Copy(mm, va, page, /* busy= */ false));
     }
 
     /** Writes a folio to swap, and frees it. */
@@ -145,16 +161,21 @@ public class KernelGoals {
         return m -> m.free(page) ? null : reclaimStep(m, m.head(page));
     }
 
+    /**
+     * The next step of swapping a folio out, or null. The folio's lock shows how far that has got: a shmem folio is
+     * locked for pageout, an anonymous one for reclaim, and an unlocked one is still to be isolated.
+     */
     private @Nullable Op reclaimStep(Machine m, Pfn head) {
         Folio folio = m.folio(head);
         if (folio.lock() == FolioLock.PAGEOUT) {
             Op unmap = atMapping(m, head, Pageout.Unmap::new);
-            return unmap != null ? unmap : withSlots(m, 0, slot -> new Pageout.Writepage(head, slot, OK));
+            return unmap != null ? unmap : withSlots(m, ORDER_0, slot -> new Pageout.Writepage(head, slot, OK));
         }
         if (folio.lock() == FolioLock.RECLAIM) {
-            Op unmapped = first(
-                    m, folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false));
-            return unmapped != null ? unmapped : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
+            // Both steps are enabled only once the last PTE is unmapped.
+            Op writeOrDrop = folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
+            Op afterUnmap = first(m, writeOrDrop);
+            return afterUnmap != null ? afterUnmap : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
         Op isolate = first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
         return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
@@ -185,13 +206,13 @@ public class KernelGoals {
                 return null;
             }
             if (m.cachedAt(slot) == null) {
-                return withFrames(m, 0, page -> new Readahead(slot, page));
+                return withFrames(m, ORDER_0, page -> new Readahead(slot, page));
             }
             return first(m, offset == null ? new Unuse(mm, va) : new Shmem.Unuse(offset));
         };
     }
 
-    /** Empties the device of a running swapoff, and ends that. No call may be in progress. */
+    /** Brings back all pages of the device that is in swapoff, and ends the swapoff. No call may be in progress. */
     public Goal finishSwapoff() {
         return m -> {
             for (SlotId slot : m.bounds().slotIds()) {
@@ -211,7 +232,7 @@ public class KernelGoals {
     private @Nullable Op emptyingStep(Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached == null) {
-            return withFrames(m, 0, page -> new Readahead(slot, page));
+            return withFrames(m, ORDER_0, page -> new Readahead(slot, page));
         }
         List<Op> steps = new ArrayList<>();
         for (Offset offset : m.file().entries().keys()) {
@@ -251,7 +272,7 @@ public class KernelGoals {
         return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
     }
 
-    /** Ends every call, and all work on folios. A swapoff goes on. */
+    /** Finishes every call, and unlocks every folio. A running swapoff is left running. */
     public Goal finish() {
         return this::finishingStep;
     }
@@ -261,6 +282,7 @@ public class KernelGoals {
         return m -> callStep(m, mm);
     }
 
+    /** The next step of any call, or else of any locked folio; null if there is none. */
     private @Nullable Op finishingStep(Machine m) {
         for (MmId mm : m.bounds().mmIds()) {
             Op op = callStep(m, mm);
@@ -277,7 +299,10 @@ public class KernelGoals {
         return null;
     }
 
-    /** The next step of a process's call, or null. */
+    /**
+     * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a plain step, a step that
+     * needs a new page, and at last a step that gives the call up.
+     */
     protected final @Nullable Op callStep(Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
             return null;
@@ -290,30 +315,41 @@ public class KernelGoals {
             op = first(m, PLAIN_CALL_STEPS.computeIfAbsent(mm, KernelGoals::plainCallSteps));
         }
         if (op == null && bypassesSwapCache()) {
-            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
+            op = withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
         }
         if (op == null) {
-            op = withFrames(m, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
+            op = withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ false));
         }
         if (op == null) {
-            op = withFrames(m, 0, page -> new ForkCopy(mm, page));
+            op = withFrames(m, ORDER_0, page -> new ForkCopy(mm, page));
         }
         return op == null ? first(m, waysToGiveUp(mm)) : op;
     }
 
-    /** Derived from the operations, so that a new step of a call needs no entry here. */
+    /**
+     * The steps that continue a call of the process, and need no choice of a frame or slot. They are derived from the
+     * list of all operations, so that a new one needs no entry here.
+     */
     private static Op[] plainCallSteps(MmId mm) {
-        return Ops.KINDS.stream()
-                .filter(kind -> kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL))
-                .filter(kind ->
-                        kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class))
-                .map(kind -> kind.make(kind.args().stream()
+        List<Op> givingUp = List.of(waysToGiveUp(mm));
+        List<Op> steps = new ArrayList<>();
+        for (OpKind kind : Ops.KINDS) {
+            boolean continuesCall = kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
+            boolean hasNoChoice =
+                    kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
+            if (continuesCall && hasNoChoice) {
+                Op step = kind.make(kind.args().stream()
                         .<Object>map(arg -> arg.type() == MmId.class ? mm : OK)
-                        .toList()))
-                .filter(step -> !List.of(waysToGiveUp(mm)).contains(step))
-                .toArray(Op[]::new);
+                        .toList());
+                if (!givingUp.contains(step)) {
+                    steps.add(step);
+                }
+            }
+        }
+        return steps.toArray(Op[]::new);
     }
 
+    /** The steps that end a call without success: by a retry, a failed allocation or a signal. */
     private static Op[] waysToGiveUp(MmId mm) {
         return new Op[] {
             new SwapIn.Retry(mm),
@@ -331,7 +367,8 @@ public class KernelGoals {
         }
         if (m.folio(head).copyUncommitted()) {
             Op move = new Migrate.Move(head, /* busy= */ false);
-            return first(m, move.apply(m).result().equals(Result.OK) ? move : new Migrate.Undo(head));
+            boolean canMove = move.apply(m).result().equals(Result.OK);
+            return first(m, canMove ? move : new Migrate.Undo(head));
         }
         Op remap = atMapping(
                 m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
@@ -350,13 +387,16 @@ public class KernelGoals {
         return null;
     }
 
-    /** One step: the first of these that is possible. */
+    /** A goal of a single step: the first of the choices that is enabled and allowed. */
     protected final Goal step(Op... choices) {
         Goal goal = m -> first(m, choices);
         return goal.once();
     }
 
-    /** The step for the first PTE or migration entry of a folio at which it is possible, or null. */
+    /**
+     * Walks the PTEs and migration entries of a folio, as a reverse map walk does, and builds a step for each. Returns
+     * the first such step that is enabled and allowed, or null.
+     */
     protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
         int firstMm = firstMappingProcess(mms.size());
@@ -375,10 +415,12 @@ public class KernelGoals {
         return null;
     }
 
+    /** Builds a step with 2^order free frames. Returns null if no frames make it enabled and allowed. */
     protected final @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
         return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
     }
 
+    /** Builds a step with 2^order free swap slots. Returns null if no slots make it enabled and allowed. */
     private @Nullable Op withSlots(Machine m, int order, Function<SlotId, Op> step) {
         return slots.choose(
                 m,

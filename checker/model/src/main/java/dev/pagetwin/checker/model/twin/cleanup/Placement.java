@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /** Chooses page frames or swap slots, as an allocator does: the first free one after a cursor. */
 public final class Placement {
     /** The rejections after which another frame or slot may do. */
-    private static final Set<Rejection> TAKEN = EnumSet.of(
+    private static final Set<Rejection> TRY_ANOTHER = EnumSet.of(
             Rejection.PAGE_IN_USE,
             Rejection.NOT_TAGGABLE,
             Rejection.HOLDS_TAGS,
@@ -36,12 +36,19 @@ public final class Placement {
         this.stride = stride;
     }
 
-    /** The step for the first free, aligned run of 2^order with which it is enabled and allowed, or null. */
+    /**
+     * Finds free frames or slots for a step. Tries each aligned group of 2^order, from the cursor on and wrapping
+     * around.
+     *
+     * @param step builds the step from the number of a group's first frame or slot
+     * @return the first step that the specification accepts and the user allows, or null
+     */
     @Nullable
     Op choose(Machine m, int order, IntPredicate isFree, IntFunction<Op> step, Predicate<Op> allowed) {
-        int runs = count >> order;
-        for (int i = 0; i < runs; i++) {
-            int first = ((cursor >> order) + i) % runs << order;
+        int groups = count >> order;
+        for (int i = 0; i < groups; i++) {
+            int group = ((cursor >> order) + i) % groups;
+            int first = group << order;
             if (!isFree.test(first)) {
                 continue;
             }
@@ -51,7 +58,7 @@ public final class Placement {
                 cursor = Math.floorMod(cursor + stride, count);
                 return op;
             }
-            if (rejection != null && !TAKEN.contains(rejection)) {
+            if (rejection != null && !TRY_ANOTHER.contains(rejection)) {
                 return null;
             }
         }
