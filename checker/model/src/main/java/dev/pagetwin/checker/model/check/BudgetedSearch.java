@@ -25,40 +25,54 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Spends the budget of a {@link RandomCheck}. It goes on past known failures, and past the budget while the coverage
- * has a gap.
+ * Runs the random search of a {@link RandomCheck} for its budget of steps or time.
+ *
+ * <ol>
+ *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as one that the
+ *       user's baseline accepts, is only noted.
+ *   <li>If there was no failure and the coverage still has a gap, it goes on past the budget, in extensions of a fixed
+ *       length.
+ *   <li>If the failure is only a difference of states, it searches a little longer for one that breaks a named property
+ *       or crashes, because that makes a clearer report.
+ * </ol>
  */
 final class BudgetedSearch {
     /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
-    private static final long EXTENSION = 5_000;
+    private static final long STEPS_PER_EXTENSION = 5_000;
 
-    private static final int MOST_EXTENSIONS = 60;
+    private static final int MAX_EXTENSIONS = 60;
 
     private final RunSchedule schedule;
     private final RandomSearch search;
-    private final boolean ofDesign;
+    private final boolean testsGivenDesign;
     private final Predicate<RandomSearch.Found> isKnown;
     private final RunContext context;
     private final Throughput throughput = new Throughput();
     private final long startNanos = System.nanoTime();
     private final long budgetSteps;
+
+    /** The signatures of the known failures that the search has met. */
     private final Set<String> known = new TreeSet<>();
+
     private long extraSteps;
 
     /**
-     * @param search follows the schedule
-     * @param ofDesign whether the coverage may lack what a design's choices can make unreachable
+     * Prepares a search.
+     *
+     * @param search the search to run, which follows {@code schedule}
+     * @param testsGivenDesign whether a given design is tested. Its choices can make some operations unreachable, so those are
+     *     not demanded of the coverage
      * @param isKnown selects the failures that the search continues past
      */
     BudgetedSearch(
             RunSchedule schedule,
             RandomSearch search,
-            boolean ofDesign,
+            boolean testsGivenDesign,
             Predicate<RandomSearch.Found> isKnown,
             RunContext context) {
         this.schedule = schedule;
         this.search = search;
-        this.ofDesign = ofDesign;
+        this.testsGivenDesign = testsGivenDesign;
         this.isKnown = isKnown;
         this.context = context;
         this.budgetSteps = Objects.requireNonNullElse(context.budget().steps(), schedule.defaultSteps());
@@ -72,11 +86,14 @@ final class BudgetedSearch {
         while (found == null && needsExtension()) {
             found = extend();
         }
-        if (found != null && !explainsItself(found)) {
-            // This search also goes on past new failures.
+        if (found != null && !hasClearCause(found)) {
+            // The failures that this search skips may be new ones, so they must not be recorded as known.
             search.onUnwanted(failure -> {});
-            found = Objects.requireNonNullElse(
-                    search(Limit.ofSteps(EXTENSION), other -> explainsItself(other) && isNew(other)), found);
+            RandomSearch.Found clearer =
+                    search(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
+            if (clearer != null) {
+                return clearer;
+            }
         }
 
         return found;
@@ -105,38 +122,46 @@ final class BudgetedSearch {
     }
 
     /**
-     * A gap in the coverage must not be a matter of the seed, or of the machine's speed. Only {@code --steps} is exact.
+     * Whether to go on past the budget. A gap in the coverage should not depend on the seed or on the speed of the
+     * machine, so the search tries to close it. A budget that the user has given with {@code --steps} is never
+     * exceeded.
      */
     private boolean needsExtension() {
         return context.budget().steps() == null
-                && extraSteps < MOST_EXTENSIONS * EXTENSION
+                && extraSteps < MAX_EXTENSIONS * STEPS_PER_EXTENSION
                 && !context.stop().requested()
-                && !(CheckReport.neverReached(search.rows(), search.coverage(), ofDesign)
-                                .isEmpty()
-                        && search.coverage().conditionsNeverMet().isEmpty());
+                && hasCoverageGap();
     }
 
-    /** Goes on in the small presets that have an operation that never ran. For any other gap, goes on as before. */
+    private boolean hasCoverageGap() {
+        List<String> neverReached = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
+        return !neverReached.isEmpty() || !search.coverage().conditionsNeverMet().isEmpty();
+    }
+
+    /**
+     * Runs one extension. If an operation never ran, the extension uses only the small presets (named machine
+     * configurations) that have it. For any other gap, the search goes on as before.
+     */
     private RandomSearch.@Nullable Found extend() {
-        extraSteps += EXTENSION;
-        List<String> missing = CheckReport.neverReached(search.rows(), search.coverage(), ofDesign);
+        extraSteps += STEPS_PER_EXTENSION;
+        List<String> missing = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
         List<Preset> presets = schedule.presets().stream()
                 .filter(preset ->
                         preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missing))
                 .toList();
         if (presets.isEmpty()) {
-            return search(Limit.ofSteps(EXTENSION), this::isNew);
+            return search(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
         }
         RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
         directed.onUnwanted(this::addKnown);
         RandomSearch.Found found = directed.run(
-                context.seed() + extraSteps, Limit.ofSteps(EXTENSION).or(context.stop()), progress(), this::isNew);
+                context.seed() + extraSteps, Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()), progress(), this::isNew);
         search.add(directed);
         return found;
     }
 
     /** A broken property or an exception says more than a mere difference of the states. */
-    private static boolean explainsItself(RandomSearch.Found found) {
+    private static boolean hasClearCause(RandomSearch.Found found) {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 

@@ -22,7 +22,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The stage of {@code check} that exhausts each core, and ties it to the running code in a few presets. */
+/**
+ * The last stage of pagetwin's self-test in {@code check}. A <em>core</em> is a small, abstract model of one subsystem:
+ * swap, contpte or tag storage. The stage runs two kinds of exhaustive search:
+ *
+ * <ol>
+ *   <li>It visits every state of each core, and checks the core's invariants.
+ *   <li>It <em>ties</em> each core to the running code: in a few presets (small machine configurations), every
+ *       transition of the real model must be explained by steps of the core.
+ * </ol>
+ */
 public final class CoreCheck {
     /** Small presets that together take every step of the core for swap. The tests have the others. */
     public static final List<String> SWAP_PRESETS =
@@ -44,7 +53,7 @@ public final class CoreCheck {
         return ties;
     }
 
-    /** Stops at the first search that does not pass. */
+    /** Runs the searches, and stops at the first that does not pass. */
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
         List<TieModel> ties = ties();

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** What every check says about the code of a design that it has not judged. */
+/**
+ * Words the notes and results that tell a user which parts of a design a check has not tested. A <em>gap</em> is such a
+ * part that is needed for a PASS, so it makes the verdict INCONCLUSIVE. All kinds of check share these texts.
+ */
 public final class DesignCoverage {
     /** The name of the result that lists gaps. */
     public static final String TEST = "coverage";
@@ -28,12 +31,12 @@ public final class DesignCoverage {
                 .toList();
     }
 
-    /** The note on a design that keeps its promises in a way of its own. */
+    /** The note for a design that is correct, but makes other choices than the reference implementation. */
     static String otherChoices(String where) {
         return "chooses otherwise than the reference in " + where + "; see --strict";
     }
 
-    /** One item for all that was skipped for these reasons; none without a reason. */
+    /** One line that lists the reasons for which runs were skipped; no line if there are none. */
     static List<String> inapplicable(Collection<String> reasons) {
         return reasons.isEmpty() ? List.of() : List.of(Scope.skippedRuns(String.join("; ", reasons)));
     }
@@ -54,7 +57,7 @@ public final class DesignCoverage {
         return untested;
     }
 
-    /** Adds the design's remedy to the last result that lists gaps. */
+    /** Adds the design's advice on closing its gaps to the last result that lists gaps. */
     public static List<TestResult> withRemedy(List<TestResult> tests, Design design) {
         List<TestResult> results = new ArrayList<>(tests);
         for (int i = results.size() - 1; i >= 0; i--) {

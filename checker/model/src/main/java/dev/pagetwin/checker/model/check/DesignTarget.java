@@ -22,12 +22,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A target that runs in this process, in lockstep with the specification: a Java design, or C compiled to WebAssembly.
+ * Runs the commands {@code check}, {@code replay} and {@code shrink} on a design that lives in this process, in
+ * lockstep with the specification. That is a Java design, or C compiled to WebAssembly.
  *
- * @param design null for the self-test: check uses the reference, replay and shrink use the design or seeded bug of
- *     each file
+ * @param design the design under test, or null for pagetwin's self-test. Then check uses the reference implementation,
+ *     and replay and shrink use the design or seeded (deliberately planted) bug that each file names
  * @param compare how check and replay judge the design
- * @param exhaustive the search with which shrink proves a length minimal, or null
+ * @param exhaustive the search with which shrink proves that no shorter counterexample exists, or null
  */
 public record DesignTarget(
         @Nullable Design design,
@@ -45,23 +46,26 @@ public record DesignTarget(
     }
 
     /**
+     * Shortens the counterexample in a file, provided that it still fails in the recorded way.
+     *
      * @throws BadInput if the file is unreadable or malformed, its design is unknown, or its model is too large for an
      *     exhaustive search
      */
     @Override
     public RunResult shrink(Path file, RunContext context) {
-        CexFile read = CexFiles.read(file);
-        Counterexample cex = read.counterexample();
+        CexFile cexFile = CexFiles.read(file);
+        Counterexample cex = cexFile.counterexample();
         Design subject = designOf(cex, design);
         if (subject == null) {
-            throw new BadInput(read.name() + ": " + unknown(cex));
+            throw new BadInput(cexFile.name() + ": " + unknown(cex));
         }
-        CexFiles.check(read, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
-        Shrinking shrinking = new Shrinking(file, read, context);
+        CexFiles.check(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
+        Shrinking shrinking = new Shrinking(file, cexFile, context);
         Divergence found =
                 Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
         Divergence recorded = cex.divergence();
-        // Since the file was written, its steps may have come to break further properties.
+        // Only the first broken property must be the same. Since the file was written, its steps may have come to
+        // break further ones.
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
         if (!new FailureIdentity(recorded.failure(), firstBroken).keeps(found)) {
             return shrinking.doesNotReproduce(found);
@@ -69,15 +73,15 @@ public record DesignTarget(
         Explorer explorer = exhaustive;
         Counterexample shrunk = explorer == null
                 ? Hunt.shrunk(cex, subject, context.stop())
-                : explorer.shortest(read, subject, context);
+                : explorer.shortest(cexFile, subject, context);
         if (shrunk == null) {
             return shrinking.notProven();
         }
-        return shrinking.write(
-                shrunk.steps().equals(cex.steps())
-                        ? shrunk
-                        : Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop()),
-                explorer != null);
+        if (!shrunk.steps().equals(cex.steps())) {
+            // Other steps may have another effect on the user.
+            shrunk = Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop());
+        }
+        return shrinking.write(shrunk, /* proven= */ explorer != null);
     }
 
     /**

@@ -43,9 +43,21 @@ import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compares a design with the specification in every reachable state of some presets.
+ * The command {@code explore}: compares a design with the specification in every reachable state of some presets. A
+ * <em>preset</em> is a small, named machine configuration with a set of operations.
  *
- * @param wanted the seeded bug to look for, or null for any divergence
+ * <ol>
+ *   <li>Each preset is fitted to the design, and becomes a {@link Question}, which describes one search.
+ *   <li>The searches run one after the other, on threads or on a cluster, up to the first failure. Each gives one row
+ *       of the report.
+ *   <li>A failure is written as a counterexample. Otherwise the summary says what was and was not tested.
+ * </ol>
+ *
+ * @param wanted the seeded (deliberately planted) bug to look for, or null for any divergence
+ * @param presets the names of the presets; empty for all that can be exhausted, or for that of the wanted bug
+ * @param specOnly whether to search the specification alone, without the design
+ * @param symmetry whether to treat states as one if they differ only in the numbering of processes, pages or slots.
+ *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
  * @param maxStates the number of states of a preset beyond which no further level is expanded
  * @param table the file for the table of results, or null
@@ -90,6 +102,7 @@ public record ExhaustiveCheck(
                 .result();
     }
 
+    /** The result of all searches, with the broken rules that fail no step but ask for a human's review. */
     private record Searched(RunResult result, List<String> rulesForReview) {}
 
     private Searched search(
@@ -102,6 +115,7 @@ public record ExhaustiveCheck(
             RunContext context) {
         Throughput throughput = new Throughput();
         List<ExplorationResult> rows = new ArrayList<>();
+        // Only for the unchanged reference is it a gap if an enabled operation never runs.
         boolean strict = wanted == null && design == Designs.reference();
         TableFile tableFile = table == null ? null : new TableFile(table, design, strict);
         for (Question question : questions) {
@@ -116,7 +130,7 @@ public record ExhaustiveCheck(
                                 context.progress(),
                                 throughput);
                 if (tableFile != null) {
-                    tableFile.add(row, namesFrom(rows.size() + 1, questions));
+                    tableFile.add(row, presetNamesFrom(rows.size() + 1, questions));
                 }
             }
             rows.add(row);
@@ -124,17 +138,17 @@ public record ExhaustiveCheck(
                 break;
             }
         }
-        ExplorationResult end = rows.get(rows.size() - 1);
-        boolean failed = end.failing() != null;
-        List<String> left = failed ? List.of() : namesFrom(rows.size(), questions);
+        ExplorationResult lastRow = rows.get(rows.size() - 1);
+        boolean failed = lastRow.failing() != null;
+        List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), questions);
         List<String> notes = notes(questions, rows, failed);
         List<String> tableNotes = List.of();
         if (tableFile != null) {
-            tableFile.finish(left, context.stop().requested());
+            tableFile.finish(notSearched, context.stop().requested());
             tableNotes = tableFile.notes();
         }
         notes.addAll(tableNotes);
-        Counterexample cex = counterexample(end, wanted);
+        Counterexample cex = counterexample(lastRow, wanted);
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
                 notes,
@@ -142,14 +156,15 @@ public record ExhaustiveCheck(
                 rows,
                 cex,
                 cex == null ? null : cex.id() + Counterexamples.EXTENSION,
-                left,
+                notSearched,
                 design.untested());
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withRemedy(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, List.of()));
         }
-        if (tests.stream()
-                .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))) {
+        boolean stoppedAtKnownFailure = tests.stream()
+                .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()));
+        if (stoppedAtKnownFailure) {
             tests.add(ModelVerdicts.judge(
                     new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
@@ -162,9 +177,10 @@ public record ExhaustiveCheck(
         return new Searched(result, report.forReview());
     }
 
+    /** The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not. */
     private List<String> summary(ExploreReport report, List<String> tableNotes) {
         List<ExplorationResult> rows = report.rows();
-        Scope scope = new Scope(tested(rows));
+        Scope scope = new Scope(describeTested(rows));
         if (rows.stream().anyMatch(row -> row.failing() != null)) {
             List<String> lines = new ArrayList<>(scope.lines());
             lines.addAll(report.traceOfSpecification());
@@ -185,7 +201,8 @@ public record ExhaustiveCheck(
         return scope.linesAbove(report.conclusion(), /* otherLines= */ 1, "--verbose");
     }
 
-    private String tested(List<ExplorationResult> rows) {
+    /** Says what was tested: the subject, the presets and their largest sizes. */
+    private String describeTested(List<ExplorationResult> rows) {
         List<Preset> searched =
                 rows.stream().map(row -> row.question().preset()).toList();
         String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
@@ -200,7 +217,10 @@ public record ExhaustiveCheck(
                 + goalsReached(rows);
     }
 
-    /** The sizes above count frames, and so do not show what a wider twin is for. */
+    /**
+     * Names the special situations that widened presets have reached. Such a preset is a larger variant of another,
+     * made to reach one situation, and its sizes alone do not show that.
+     */
     private static String goalsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
@@ -217,14 +237,15 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Searches as a part of a suite that also has a random search. That judges {@code @Sometimes}, which may need other
-     * presets, and tests a design whose states are endless or cannot be copied. So the search of such a design is
-     * skipped.
+     * Runs the searches as one part of a JUnit suite that also has a random search. Two things are left to that search:
+     * the design's {@code @Sometimes} conditions, which may need other presets, and any design whose states are
+     * infinite or cannot be copied. For such a design, this part is skipped.
      */
     public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
         List<Question> questions;
         try {
-            // A test prints no counts of preconditions, so it can do without the invariants where they say nothing.
+            // "Trusting" skips the invariants where they would only test the specification. That loses the counts of
+            // their preconditions, which a test does not print.
             questions = questions().stream()
                     .map(question -> question.trusting(true))
                     .toList();
@@ -253,7 +274,8 @@ public record ExhaustiveCheck(
         return new RunResult(tests, List.of(), String.join("; ", parts), null, null);
     }
 
-    private static List<String> namesFrom(int first, List<Question> questions) {
+    /** The names of the presets from the index {@code first} on. */
+    private static List<String> presetNamesFrom(int first, List<Question> questions) {
         return questions.stream()
                 .skip(first)
                 .map(question -> question.preset().name())
@@ -267,20 +289,26 @@ public record ExhaustiveCheck(
         return PresetSelection.of("--preset", presets);
     }
 
+    /** One search for each selected preset that applies to the design, and for each CPU model that matters to it. */
     private List<Question> questions() {
         List<Question> questions = new ArrayList<>();
         List<Preset> applying = DesignPresets.applying(selectedPresets(), design);
-        for (Preset preset : specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design)) {
+        List<Preset> toSearch = specOnly || wanted != null ? applying : DesignPresets.onEachCpu(applying, design);
+        for (Preset preset : toSearch) {
             Preset fitting = wanted == null
                     ? DesignPresets.forExhaustiveSearch(preset, design)
                     : DesignPresets.fitting(preset, design);
-            Question unbounded = Question.all(fitting, specOnly ? null : design, symmetric())
+            Question question = Question.all(fitting, specOnly ? null : design, usesSymmetry())
                     .comparing(compare)
                     .within(depth)
                     .upTo(maxStates);
-            // A wrong result follows a state that already differs, and the search does not go past such a state.
-            boolean stops = wanted == null || wanted.compare() == Compare.RESULTS;
-            questions.add(wanted == null || stops ? unbounded : unbounded.onlyMatching(wanted::shownBy));
+            // A search for a seeded bug normally ignores other failures. But a bug that is recorded as a wrong result
+            // first shows as a differing state, and the search does not go past such a state. So there, any will do.
+            if (wanted == null || wanted.compare() == Compare.RESULTS) {
+                questions.add(question);
+            } else {
+                questions.add(question.onlyMatching(wanted::shownBy));
+            }
         }
         if (!specOnly) {
             Explorer.checkSaves(design, questions.get(0).preset());
@@ -305,13 +333,13 @@ public record ExhaustiveCheck(
                 bugId);
     }
 
-    private boolean symmetric() {
+    private boolean usesSymmetry() {
         return symmetry && (specOnly || design.savesTagsBySlot() || design.declaresSymmetry());
     }
 
     private String subject() {
         String subject = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
-        return (specOnly ? "the specification alone" : subject) + ", symmetry " + (symmetric() ? "on" : "off");
+        return (specOnly ? "the specification alone" : subject) + ", symmetry " + (usesSymmetry() ? "on" : "off");
     }
 
     private List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
@@ -330,16 +358,16 @@ public record ExhaustiveCheck(
     }
 
     private List<String> symmetryNotes(List<Question> questions) {
-        if (symmetry && !symmetric()) {
+        if (symmetry && !usesSymmetry()) {
             return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
         }
-        List<String> without = questions.stream()
-                .filter(question -> symmetric() && !question.symmetry())
+        List<String> withoutSymmetry = questions.stream()
+                .filter(question -> usesSymmetry() && !question.symmetry())
                 .map(question -> question.preset().name())
                 .toList();
-        return without.isEmpty()
+        return withoutSymmetry.isEmpty()
                 ? List.of()
-                : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, without));
+                : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, withoutSymmetry));
     }
 
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {

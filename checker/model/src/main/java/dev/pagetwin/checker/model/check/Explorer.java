@@ -29,9 +29,18 @@ import java.io.IOException;
 import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs exhaustive searches. */
+/**
+ * Runs one exhaustive search, on threads or on a cluster, and shows its progress. A {@link Question} describes the
+ * search: the preset (machine configuration), the design and the limits.
+ *
+ * @param options the settings of a search on threads
+ */
 public record Explorer(Options options) {
-    /** Rejects a design that does not boot, or whose state cannot be copied. */
+    /**
+     * Checks that the design boots and can take a snapshot of its state, which an exhaustive search needs.
+     *
+     * @throws BadInput if it cannot
+     */
     static void checkSaves(Design design, Preset preset) {
         try {
             design.boot(preset.bounds()).snapshot();
@@ -86,17 +95,19 @@ public record Explorer(Options options) {
     }
 
     /** Reports the progress of a search. */
-    public static void show(String name, SearchProgress p, Progress reporter) {
-        String left = p.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", p.left());
+    public static void show(String name, SearchProgress progress, Progress reporter) {
+        // The estimate of the states left is negative while there is none.
+        String left = progress.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", progress.left());
         String status = String.format(
                 Locale.ROOT,
                 "%s, depth %d, %,d states, %,.0f/s%s",
                 name,
-                p.depth(),
-                p.distinct(),
-                p.statesPerSecond(),
+                progress.depth(),
+                progress.distinct(),
+                progress.statesPerSecond(),
                 left);
-        reporter.at(status, p.distinct(), p.left() < 0 ? 0 : p.distinct() + p.queue() + p.left());
+        long estimatedTotal = progress.left() < 0 ? 0 : progress.distinct() + progress.queue() + progress.left();
+        reporter.at(status, progress.distinct(), estimatedTotal);
     }
 
     /** The shortest counterexample with the same failure, or null if a limit ended the search. */
@@ -117,8 +128,7 @@ public record Explorer(Options options) {
         Question question = proof.question(design.origin().allowsSymmetryInProofs());
         checkSaves(design, question.preset());
         ExplorationResult answer = explore(question, context.stop(), context.progress(), new Throughput());
-        return answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED
-                ? proof.proven(answer)
-                : null;
+        boolean isConclusive = answer.failing() != null || answer.outcome().status() == SearchResult.Status.EXHAUSTED;
+        return isConclusive ? proof.proven(answer) : null;
     }
 }

@@ -26,24 +26,33 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns step-level divergences and counterexamples into test results. */
+/** Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new ones. */
 public final class Failures {
-    /** Explains to a user the steps that no file or test has. */
+    /** The end of a sentence which explains the steps that pagetwin appends to those of the user's file or test. */
     static final String CLEANUP = "the cleanup, which finishes all calls, reads every page back and frees it.";
 
     private Failures() {}
 
-    /** Identifies a kind of failure, whichever step, page or swap slot shows it. */
+    /**
+     * A text that identifies a kind of failure, whichever step, page or swap slot shows it. A baseline lists known
+     * failures by this text. It consists of the differing fields without their numbers, and the broken properties.
+     */
     public static String signature(Divergence divergence) {
         String paths = divergence.differences().stream()
                 .map(difference -> difference.place().withoutNumbers())
                 .distinct()
                 .collect(Collectors.joining(", "));
-        return paths
-                + (divergence.broken().isEmpty() ? "" : " (breaks " + String.join(", ", divergence.broken()) + ")");
+        if (divergence.broken().isEmpty()) {
+            return paths;
+        }
+        return paths + " (breaks " + String.join(", ", divergence.broken()) + ")";
     }
 
-    /** A replayed file that a design has failed, with the steps as the design ran them. */
+    /**
+     * The result for a replayed file on which the design has failed.
+     *
+     * @param failure the steps as the design ran them, which may include steps of the cleanup after the file's own
+     */
     static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
         List<String> lines = new ArrayList<>(FailureAdvice.evidence(failure, recording, design));
@@ -73,33 +82,46 @@ public final class Failures {
         return (cex, design, notes) -> write(cex, design, notes, context);
     }
 
-    /** Writes a new counterexample. If that fails, its text goes into the result instead. */
+    /**
+     * Writes a new counterexample to its file, and returns the result. The result's detail has the evidence, the steps,
+     * the notes, and advice on what to do with the file. If the file cannot be written, its text replaces the advice.
+     *
+     * @param origin lines on how the failure was found
+     */
     private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
-        List<String> notes = new ArrayList<>(designNotes);
-        notes.addAll(origin);
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
+
         List<String> lines = new ArrayList<>(FailureAdvice.evidence(cex, run, design));
         lines.add("");
         lines.addAll(CexText.steps(cex, run));
-        String steps = String.join("\n", lines) + "\n\n";
-        String detail = steps + String.join("\n", notes);
-        notes.addAll(FailureAdvice.lines(cex, design, file));
-        String replay = FailureAdvice.replayCommand(
+        String evidenceAndSteps = String.join("\n", lines) + "\n\n";
+
+        List<String> notes = new ArrayList<>(designNotes);
+        notes.addAll(origin);
+        List<String> notesAndAdvice = new ArrayList<>(notes);
+        notesAndAdvice.addAll(FailureAdvice.lines(cex, design, file));
+
+        String replayCommand = FailureAdvice.replayCommand(
                 cex, design, file.toAbsolutePath().normalize().toString());
-        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replay)
+        TestResult test = of(cex).withHtml(() -> CexPage.ofFailure(cex, run, design, replayCommand)
                 .withAdvice(designNotes)
                 .html());
-        return context.tryWrite(() -> CexFiles.write(file, cex))
-                ? test.withDetail(steps + String.join("\n", notes))
-                        .withCounterexample(file)
-                        .withLocation(Locations.of(cex, file.toString()))
-                : test.withDetail(detail + "\n" + Counterexamples.print(cex));
+
+        if (!context.tryWrite(() -> CexFiles.write(file, cex))) {
+            return test.withDetail(evidenceAndSteps + String.join("\n", notes) + "\n" + Counterexamples.print(cex));
+        }
+        return test.withDetail(evidenceAndSteps + String.join("\n", notesAndAdvice))
+                .withCounterexample(file)
+                .withLocation(Locations.of(cex, file.toString()));
     }
 
-    /** For a target that cannot be run again here: the specification's states and the recorded divergence. */
+    /**
+     * The states to show for a failure of a target that cannot be run again here, such as a real kernel. They come from
+     * a run of the reference implementation, and the divergence comes from the file.
+     */
     public static RecordedRun recorded(Counterexample cex) {
         return RecordedRun.of(cex, Designs.reference()).withDivergence(cex.divergence());
     }

@@ -12,9 +12,10 @@ import java.util.List;
 
 /** Sums up a run of the user's files on designs: counterexamples, step files or litmus tests. */
 public final class FileResults {
-    /** A single file is listed above the scope, with its name and a message of up to two lines. */
+    /** The lines to leave free above the summary for the result of a single file: its name, and a message of two. */
     private static final int LINES_OF_FILE = 3;
 
+    /** The JSON report. */
     private record Document(List<String> summary) {}
 
     private FileResults() {}
@@ -49,7 +50,13 @@ public final class FileResults {
         return tests.stream().filter(test -> test.verdict() == verdict).count();
     }
 
-    /** Adds the scope to the results, and the designs' notes for JSON. A failure gets neither. */
+    /**
+     * Combines the results with the scope, which says what was and was not tested, and with the designs' notes for the
+     * JSON report. After a failure, both are left out.
+     *
+     * @param tested what was tested, in words
+     * @param conclusion the text of the last line
+     */
     public static RunResult of(List<TestResult> tests, String tested, List<Design> designs, String conclusion) {
         if (tests.stream().anyMatch(TestResult::isNewFailure)) {
             return new RunResult(tests, List.of(), conclusion, null, null);

@@ -28,8 +28,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Gives FAIL and a file for a bug of the reference implementation that has ended a check early. */
+/**
+ * Turns the two exceptions that end a check early into an ordinary FAIL with a counterexample file: a
+ * {@link ReferenceBug}, which is a bug of pagetwin's reference implementation, and an {@link UnshrunkFailure}, whose
+ * steps cannot be run again.
+ */
 public final class ImplementationBugs {
+    /** The name that the file gives in place of a preset, since the failure has only its bounds. */
     private static final String PRESET = "machine";
 
     private ImplementationBugs() {}
@@ -40,6 +45,7 @@ public final class ImplementationBugs {
             try {
                 return check.get();
             } catch (ReferenceBug bug) {
+                // Shrinking may itself throw an UnshrunkFailure, hence the outer try.
                 return shrunk(bug, writer, context);
             }
         } catch (UnshrunkFailure failure) {

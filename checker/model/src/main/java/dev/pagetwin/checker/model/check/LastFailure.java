@@ -18,8 +18,12 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Tries the steps on which an earlier version of a design failed, before a search of the present version. */
+/**
+ * Replays the counterexample of an earlier version of a design on the present version, before any search. If the bug is
+ * still there, the user hears so at once.
+ */
 public final class LastFailure {
+    /** The JSON report, with the id of the replayed counterexample. */
     private record Document(String replayed) {}
 
     private LastFailure() {}

@@ -52,14 +52,32 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The stages of {@code check} for a design: replays files, runs the {@link BudgetedSearch}, shrinks its failure, and
- * reports.
+ * The command {@code check} for a design that runs in this process. Its stages are:
+ *
+ * <ol>
+ *   <li>Replay the counterexample files.
+ *   <li>Run random tests for the budget of steps or time ({@link BudgetedSearch}), and shrink the first new failure to
+ *       a short counterexample.
+ *   <li>Run the implementation's own test suite ({@link SuiteCheck}).
+ *   <li>Search the small abstract models exhaustively ({@link CoreCheck}).
+ *   <li>Report what was found, and what was and was not tested.
+ * </ol>
+ *
+ * <p>Stages 3 and 4 belong to pagetwin's self-test. They run only if the user has given neither a design nor presets
+ * (named machine configurations), and nothing has failed yet.
  */
 public final class RandomCheck {
-    private static final int PERCENT_AFTER_FILES = 5, PERCENT_BEFORE_SUITE = 55, PERCENT_BEFORE_CORE = 95;
+    // Where the stages begin on the progress bar.
+    private static final int PERCENT_AFTER_FILES = 5;
+    private static final int PERCENT_BEFORE_SUITE = 55;
+    private static final int PERCENT_BEFORE_CORE = 95;
 
+    /** The user's design, or null for the self-test. */
     private final @Nullable Design given;
+
+    /** The design under test: {@link #given}, or else the reference implementation. */
     private final Design design;
+
     private final Compare compare;
     private final Settings settings;
     private final RunContext context;
@@ -67,9 +85,12 @@ public final class RandomCheck {
     private final List<TestResult> tests = new ArrayList<>();
     private final long startNanos = System.nanoTime();
 
+    /** Selects the failures that the search continues past. */
     private final Predicate<RandomSearch.Found> isKnown;
 
     private List<String> reviewNotes = List.of();
+
+    /** See {@link #leaveRoomFor}. */
     private IntSupplier linesOfCaller = () -> 0;
 
     /**
@@ -119,7 +140,11 @@ public final class RandomCheck {
         linesOfCaller = lines;
     }
 
-    /** @throws UnshrunkFailure if the reference implementation fails in a way that cannot be shrunk */
+    /**
+     * Runs all stages, under a {@link Watchdog} for endless loops.
+     *
+     * @throws UnshrunkFailure if the reference implementation fails in a way that cannot be shrunk
+     */
     public RunResult run() {
         try {
             return Watchdog.watch(this::runStages);
@@ -127,21 +152,22 @@ public final class RandomCheck {
             if (!failure.isEndless() || threads() == 1 || settings.remote() != null) {
                 throw failure;
             }
-            // One thread finds the first failure in the order of the runs.
+            // Which of several threads gets stuck first is a matter of chance. Run again on one, so that the report is
+            // the same each time.
             return new RandomCheck(given, compare, settings, context.withThreads(1), isKnown).run();
         }
     }
 
     private RunResult runStages() {
-        List<Preset> asked = PresetSelection.of("--preset", settings.presets());
-        RunSchedule schedule = new RunSchedule(design, compare, asked, SeededBugRun.committed());
+        List<Preset> selectedPresets = PresetSelection.of("--preset", settings.presets());
+        RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
         Replays replays = replayFiles();
         Replayed files = replays.summary();
         RandomSearch search = new RandomSearch(schedule, workers());
-        boolean hasSuite = given == null && settings.presets().isEmpty();
-        RunContext searching = part(PERCENT_AFTER_FILES, hasSuite ? PERCENT_BEFORE_SUITE : 100);
+        boolean isFullSelfTest = given == null && settings.presets().isEmpty();
+        RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
         BudgetedSearch budgeted =
-                new BudgetedSearch(schedule, search, /* ofDesign= */ given != null, isKnown, searching);
+                new BudgetedSearch(schedule, search, /* testsGivenDesign= */ given != null, isKnown, searchContext);
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure diverged = found == null
                 ? null
@@ -151,19 +177,20 @@ public final class RandomCheck {
                         found,
                         hunt -> hunt.searchingAgainIfLong(schedule, found, budgeted::isNew, context.progress()));
         SuiteCheck suite = null;
-        if (hasSuite && found == null) {
-            suite = SuiteCheck.run(budgeted, threads(), part(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
+        if (isFullSelfTest && found == null) {
+            suite = SuiteCheck.run(budgeted, threads(), stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
             diverged = shrink(suite);
         }
-        CoreReport core = hasSuite && diverged == null ? checkCore(budgeted) : CoreReport.NONE;
+        CoreReport core = isFullSelfTest && diverged == null ? checkCore(budgeted) : CoreReport.NONE;
         if (diverged != null) {
-            // A seeded bug is the implementation with one change, so its file fails for the same cause. The last line
-            // counts these.
+            // A seeded bug is the reference with one change. If the reference itself is broken, the files of seeded bugs
+            // stop reproducing for the same cause. So they are not listed, and only the last line counts them.
             tests.removeAll(replays.notReproduced());
         }
         budgeted.knownFailures()
                 .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
 
+        boolean searchedEverything = settings.presets().isEmpty() && diverged == null;
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
@@ -173,16 +200,15 @@ public final class RandomCheck {
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 core,
-                notes(asked, budgeted.extraSteps(), search.coverage(), diverged != null),
+                notes(selectedPresets, budgeted.extraSteps(), search.coverage(), diverged != null),
                 search.rows(),
                 search.coverage(),
                 diverged,
                 System.nanoTime() - startNanos,
                 context.stop().requested(),
-                settings.presets().isEmpty() && diverged == null
-                        ? DesignCoverage.untestedByFullSearch(design)
+                searchedEverything ? DesignCoverage.untestedByFullSearch(design)
                         : design.untested());
-        return result(report, summary(report, asked, schedule.leftOut(search.runs())), budgeted.throughput());
+        return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
     private CoreReport checkCore(BudgetedSearch search) {
@@ -192,15 +218,21 @@ public final class RandomCheck {
         if (search.shareOfDefault() < 1) {
             return new CoreReport("not searched, since the budget is below the default", List.of());
         }
-        return CoreCheck.run(threads(), part(PERCENT_BEFORE_CORE, 100));
+        return CoreCheck.run(threads(), stageContext(PERCENT_BEFORE_CORE, 100));
     }
 
-    /** The context of a stage that takes the whole check from one percentage to another. */
-    private RunContext part(int from, int to) {
+    /** The context for a stage that moves the progress bar from one percentage to another. */
+    private RunContext stageContext(int from, int to) {
         return context.withProgress(context.progress().between(from, to));
     }
 
-    private List<String> summary(CheckReport report, List<Preset> asked, List<String> leftOut) {
+    /**
+     * The lines above the verdict, which say what was and was not tested.
+     *
+     * @param selectedPresets the presets that the user has selected
+     * @param leftOut the kinds of run that the search did not get to
+     */
+    private List<String> summary(CheckReport report, List<Preset> selectedPresets, List<String> leftOut) {
         Scope scope = CheckText.scope(report);
         if (settings.verbose()) {
             List<String> lines = new ArrayList<>(CheckText.details(report));
@@ -210,7 +242,7 @@ public final class RandomCheck {
         if (report.divergence() != null) {
             return scope.lines();
         }
-        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(asked, design));
+        Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
         // Without a design, only the files for a kernel are skipped, and the scope says that no kernel was tested.
         if (given != null) {
             inapplicable.addAll(report.replayed().skips().keySet());
@@ -247,7 +279,7 @@ public final class RandomCheck {
                 directory == null ? List.of() : CexFiles.below(directory),
                 given,
                 compare,
-                part(0, PERCENT_AFTER_FILES));
+                stageContext(0, PERCENT_AFTER_FILES));
         if (!replays.unreadable().isEmpty()) {
             throw new BadInput(replays.unreadable());
         }
@@ -255,7 +287,10 @@ public final class RandomCheck {
         return replays;
     }
 
-    /** Adds the committed runs, which are the first runs of the search. */
+    /**
+     * Adds to the counts of replayed files the recorded runs of pagetwin's seeded (deliberately planted) bugs. The
+     * search begins by replaying those on the design.
+     */
     private Replayed withBugRuns(Replayed files, RunSchedule schedule, RandomSearch search) {
         int replayed = (int) Math.min(search.runs(), schedule.replays());
 
@@ -288,6 +323,7 @@ public final class RandomCheck {
                 context.threads(), Runtime.getRuntime().availableProcessors());
     }
 
+    /** Shrinks the suite's failure, on the reference if that fails too. Returns null if the suite has passed. */
     private CheckReport.@Nullable Failure shrink(SuiteCheck suite) {
         PlannedRun planned = suite.failed();
         RandomSearch.Found found = suite.found();
@@ -304,6 +340,11 @@ public final class RandomCheck {
         return shrink(failing, comparison, found, hunt -> hunt.design(failing, comparison, found));
     }
 
+    /**
+     * Shrinks a failure, writes its counterexample, and puts its result first.
+     *
+     * @param shrinking makes the counterexample with a {@link Hunt}, which is the shrinker
+     */
     private CheckReport.Failure shrink(
             Design failing, Compare comparison, RandomSearch.Found found, Function<Hunt, Counterexample> shrinking) {
         context.progress()
@@ -319,14 +360,14 @@ public final class RandomCheck {
         }
     }
 
-    private List<String> notes(List<Preset> asked, long extraSteps, Coverage coverage, boolean failed) {
+    private List<String> notes(List<Preset> selectedPresets, long extraSteps, Coverage coverage, boolean failed) {
         List<String> notes = new ArrayList<>();
 
         if (extraSteps > 0) {
             notes.add(String.format(
                     Locale.ROOT, "ran %,d steps past the budget because coverage was incomplete", extraSteps));
         }
-        notes.addAll(DesignPresets.notes(asked, design));
+        notes.addAll(DesignPresets.notes(selectedPresets, design));
         reviewNotes = coverage.reviewNotes();
         notes.addAll(reviewNotes);
         if (!failed) {

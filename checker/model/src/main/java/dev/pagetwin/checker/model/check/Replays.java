@@ -36,7 +36,15 @@ import java.util.Map;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Replays counterexamples on the user's design or, without one, each on the design or seeded bug that it names. */
+/**
+ * Replays counterexample files, and collects the results. There are two modes:
+ *
+ * <ul>
+ *   <li>With a <em>target</em>, which is the user's design, every file runs on that design, and is expected to pass.
+ *   <li>Without one, each file runs on the design that it names. If it names a seeded (deliberately planted) bug, it is
+ *       expected to fail as recorded.
+ * </ul>
+ */
 public final class Replays {
     private final @Nullable Design target;
     private final Compare compare;
@@ -44,7 +52,11 @@ public final class Replays {
     private final List<TestResult> tests = new ArrayList<>();
     private final List<TestResult> notReproduced = new ArrayList<>();
     private final List<String> unreadable = new ArrayList<>();
+
+    /** The steps that have run, for {@link #showDesignOutput}. */
     private final List<Counterexample> ranOnTarget = new ArrayList<>();
+
+    /** The ids of the seeded bugs that have failed as recorded. */
     private final Set<String> reproduced = new HashSet<>();
 
     public Replays(@Nullable Design target, Compare compare) {
@@ -90,8 +102,8 @@ public final class Replays {
     }
 
     /**
-     * A seeded bug is meant to fail. The file of any other bug is a regression test, which passes once the bug is
-     * fixed.
+     * Replays a file on the design that it names. A seeded bug is meant to fail. The file of any other bug is a
+     * regression test, which passes once the bug is fixed.
      */
     private TestResult onItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
@@ -107,7 +119,10 @@ public final class Replays {
         }
     }
 
-    /** Shows the failure without the file's design, which only runs on the code that has the bug. */
+    /**
+     * The result for a file whose steps fail on the reference implementation too. The failure is shown on the
+     * reference, because the file's design only runs on top of the code that has the bug.
+     */
     private static TestResult onReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
         Design reference = Designs.reference();
@@ -124,12 +139,13 @@ public final class Replays {
         return Failures.replayed(file, failure, bug.run().failure(), reference);
     }
 
+    /** Checks that a seeded bug still fails. If only details differ from the file, it is reported as out of date. */
     private TestResult onSeededBug(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
         CexFiles.check(file, ReplayCost.tooLongToReplay(cex));
-        List<String> findings = replay.findings(file, design, Designs.reference());
-        String message = String.join("; ", findings).replace(file.name() + ": ", "");
-        if (!findings.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
+        List<String> problems = replay.findings(file, design, Designs.reference());
+        String message = String.join("; ", problems).replace(file.name() + ": ", "");
+        if (!problems.isEmpty() && !replay.reproduces(cex, design, Designs.reference())) {
             TestResult result = ModelVerdicts.judge(new RecordedFailure(file.name(), /* reproduces= */ false, message))
                     .withSignature(cex.id() + ": " + message)
                     .withLocation(Locations.stale(file.name()));
@@ -137,7 +153,7 @@ public final class Replays {
             return result;
         }
         reproduced.add(bug);
-        String outdated = findings.isEmpty() ? "" : ". The file is out of date: " + message;
+        String outdated = problems.isEmpty() ? "" : ". The file is out of date: " + message;
         return ModelVerdicts.judge(
                 new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
     }
@@ -186,7 +202,7 @@ public final class Replays {
 
     /** The counts and, without a target, which seeded bugs were reproduced. */
     Replayed summary() {
-        List<String> findings = tests.stream()
+        List<String> problems = tests.stream()
                 .filter(TestResult::isNewFailure)
                 .map(test -> test.name() + ": " + test.message())
                 .toList();
@@ -197,6 +213,6 @@ public final class Replays {
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(testsRun, testsRun - findings.size(), findings, bugs, target != null, skips);
+        return new Replayed(testsRun, testsRun - problems.size(), problems, bugs, target != null, skips);
     }
 }

@@ -18,8 +18,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Writes and reports the result of shrinking a file. */
+/**
+ * Writes and reports the result of the command {@code shrink}. Each method is for one way in which it can end.
+ *
+ * @param path the input file, or {@code -} for standard input
+ * @param original the counterexample that was read from there
+ */
 record Shrinking(Path path, CexFile original, RunContext context) {
+    /** The file does not fail as recorded. {@code found} is the failure that it has instead, or null. */
     RunResult doesNotReproduce(@Nullable Divergence found) {
         String instead = found == null ? "all steps pass" : "it " + found.summary();
         return result(
@@ -28,6 +34,7 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                 null);
     }
 
+    /** The exhaustive search for the shortest counterexample did not finish. */
     RunResult notProven() {
         String reason = context.stop().requested() ? "interrupted" : "a limit was reached";
         return result(
@@ -36,6 +43,11 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                 null);
     }
 
+    /**
+     * Writes the shrunk counterexample to the output directory, unless that would leave the input file as it is.
+     *
+     * @param proven whether an exhaustive search has shown that none is shorter
+     */
     RunResult write(Counterexample shrunk, boolean proven) {
         Counterexample before = original.counterexample();
         Path file = context.out()
@@ -43,8 +55,8 @@ record Shrinking(Path path, CexFile original, RunContext context) {
                         path.toString().equals("-")
                                 ? before.id() + Counterexamples.EXTENSION
                                 : String.valueOf(path.getFileName()));
-        boolean same = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
-        if (!same && !context.tryWrite(() -> CexFiles.write(file, shrunk))) {
+        boolean isUnchanged = file.equals(path) && Counterexamples.print(shrunk).equals(original.text());
+        if (!isUnchanged && !context.tryWrite(() -> CexFiles.write(file, shrunk))) {
             return new RunResult(
                     List.of(ModelVerdicts.judge(new UnusableFile(file.toString(), "not written"))),
                     Counterexamples.print(shrunk).lines().toList());
@@ -55,13 +67,13 @@ record Shrinking(Path path, CexFile original, RunContext context) {
             note = ", interrupted";
         } else if (proven) {
             note = ", shortest possible";
-        } else if (same) {
+        } else if (isUnchanged) {
             note = ", cannot be shrunk further";
         }
         Document json = new Document(before.steps().size(), shrunk.steps().size(), CexJson.of(shrunk));
         String message = Phrases.count(shrunk.steps().size(), "step")
                 + note
-                + (same ? "" : ", was " + Phrases.count(before.steps().size(), "step"));
+                + (isUnchanged ? "" : ", was " + Phrases.count(before.steps().size(), "step"));
         return result(
                 ModelVerdicts.judge(new Shrunk(file.toString(), !stopped, message))
                         .withCounterexample(file),
@@ -72,5 +84,6 @@ record Shrinking(Path path, CexFile original, RunContext context) {
         return new RunResult(List.of(test), List.of(), test.name() + ": " + test.message(), json, null);
     }
 
+    /** The JSON report, with the numbers of steps before and after shrinking. */
     private record Document(int before, int after, CexJson counterexample) {}
 }

@@ -33,7 +33,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Runs hand-written files of model steps on a design. */
+/**
+ * Runs a hand-written file of model steps on a design, in lockstep with the specification, and then runs the
+ * {@link Cleanup}. A pass shows a transcript of the steps. A failure is shrunk, and written as a counterexample.
+ */
 public final class StepFileRunner {
 
     private final Design design;
@@ -60,9 +63,14 @@ public final class StepFileRunner {
     /** Like {@link #accepts(Path)}, for input that has been read, such as standard input. */
     public static boolean accepts(CexFiles.Input input) {
         return input.name().endsWith(StepFile.EXTENSION)
-                || !input.name().endsWith(".litmus") && StepFile.hasOnlySteps(input.bytes());
+                || (!input.name().endsWith(".litmus") && StepFile.hasOnlySteps(input.bytes()));
     }
 
+    /**
+     * Runs one file. If it is malformed, the error is printed and the result says so, and other files can go on.
+     *
+     * @throws BadInput instead, if it is the only file
+     */
     TestResult run(Path path, boolean isOnlyFile) {
         try {
             return runSteps(
@@ -83,7 +91,7 @@ public final class StepFileRunner {
         Transcript transcript = Transcript.following(run);
         LineResults lines = file.runIn(run);
         if (run.hasFailed()) {
-            return shrunk(path, run, List.of());
+            return shrinkAndWrite(path, run, List.of());
         }
         String steps = transcript.close();
         List<Op> ownSteps = List.copyOf(run.ops());
@@ -93,13 +101,14 @@ public final class StepFileRunner {
             notes.add("still in progress: " + String.join(", ", unfinished));
         }
 
+        // Free frames start with the highest tag, to expose a design that does not clear it.
         int staleTag = run.machine().bounds().tags() - 1;
         if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
             notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
         }
         Cleanup.end(run);
         if (run.hasFailed()) {
-            return shrunk(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
+            return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
         }
         Run.showOutput(file.bounds(design), design, compare, ownSteps);
         return ModelVerdicts.judge(new Agreed(path.toString(), lines.wrongResult(), lines.withoutEffect(), notes))
@@ -113,7 +122,8 @@ public final class StepFileRunner {
                         arg -> arg.name().equals("tag") && Integer.valueOf(tag).equals(arg.of(step)));
     }
 
-    private TestResult shrunk(Path path, LiveRun run, List<String> notes) {
+    /** Shrinks a failed run, and writes its counterexample. */
+    private TestResult shrinkAndWrite(Path path, LiveRun run, List<String> notes) {
         Run failed = run.replayFailure(design);
         Preset preset = new Preset(
                 String.valueOf(path.getFileName()),

@@ -15,20 +15,28 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the parts of the implementation's suite that the search of {@code check} does not cover, up to the first
- * failure.
+ * The stage of pagetwin's self-test that runs the implementation's test suite, up to the first new failure. The suite
+ * has parts such as snapshots and large machines, each a list of planned runs. The part for core mm is left out,
+ * because the random search of {@code check} has covered it.
  *
  * @param summary says what has run
  * @param failed the run that has failed, or null
  * @param found that run's failure, or null
  */
 record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nullable Found found) {
-    /** The result of a run. After an interrupt, the other runs are left out. */
+    /**
+     * The result of one planned run.
+     *
+     * @param hasRun false if an interrupt came first
+     * @param isNew whether the run has failed, and the failure is not a known one
+     */
     private record Outcome(boolean hasRun, RandomSearch.@Nullable Found failure, boolean isNew) {}
 
     /**
-     * @param search the search before the suite. If its budget was small, the suite gets fewer runs of each part,
-     *     spread evenly
+     * Plans the parts in parallel, and then runs them one after the other.
+     *
+     * @param search the random search before the suite. If its budget was small, the suite gets fewer runs of each
+     *     part, spread evenly
      */
     static SuiteCheck run(BudgetedSearch search, int threads, RunContext context) {
         List<SuitePart> parts = List.copyOf(EnumSet.complementOf(EnumSet.of(SuitePart.CORE_MM)));
@@ -39,15 +47,16 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
                 index -> context.stop().requested()
                         ? List.of()
                         : parts.get(index).runs(context.seed()),
-                plan -> false);
+                /* isLast= */ plan -> false);
         StringJoiner summary = new StringJoiner(", ");
         for (SuitePart part : parts) {
             context.progress().at("testing " + subject(part), parts.indexOf(part), parts.size());
             List<PlannedRun> planned = plans.get(parts.indexOf(part)).get();
             List<PlannedRun> runs = spread(planned, search.shareOfDefault());
             int done = 0;
-            for (Supplier<Outcome> result : WorkerPool.inOrder(
-                    threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew)) {
+            List<Supplier<Outcome>> results = WorkerPool.inOrder(
+                    threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew);
+            for (Supplier<Outcome> result : results) {
                 Outcome outcome = result.get();
                 RandomSearch.Found failure = outcome.failure();
                 if (!outcome.hasRun()) {
@@ -65,6 +74,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
         return new SuiteCheck(summary.toString(), null, null);
     }
 
+    /** Picks evenly spaced runs. {@code share} is the fraction to pick, from 0 to 1. */
     private static List<PlannedRun> spread(List<PlannedRun> runs, double share) {
         int count = (int) Math.ceil(share * runs.size());
         return IntStream.range(0, count)

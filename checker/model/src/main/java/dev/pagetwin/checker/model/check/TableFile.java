@@ -23,9 +23,13 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The file of {@code explore --table}, which gets each row as soon as it is finished. A row has too little for the
- * report, so until the table is complete, a directory beside it has each result in full. A later run takes those that
- * the same code gave to the same question.
+ * Writes the file of {@code explore --table}, which has one row for each search, and lets an interrupted command
+ * resume.
+ *
+ * <p>The table is written again after each finished row. A row is too short to rebuild the report from, so the full
+ * result is also saved as JSON in the directory {@code FILE.unfinished}. The name of that JSON file is a digest of the
+ * code and of the search's parameters, so a later command reuses a result only if neither has changed. The directory is
+ * deleted when the command ends without an interrupt.
  */
 final class TableFile {
     private final Path file;
@@ -33,20 +37,24 @@ final class TableFile {
     private final ExploreTable table;
 
     /** The digest of pagetwin's and the design's code; null if results cannot be kept. */
-    private final @Nullable String code;
+    private final @Nullable String codeDigest;
 
     private int reused;
 
+    /** The JSON form of a finished search, with the memory and the time that it took. */
     private record Saved(SearchResult outcome, long bytes, long nanos) {}
 
     TableFile(Path file, Design design, boolean strict) {
         this.file = file;
         this.directory = Path.of(file + ".unfinished");
         this.table = new ExploreTable(strict);
-        this.code = digestOf(design);
+        this.codeDigest = digestOf(design);
     }
 
-    /** The report on C files says which of their lines ran, and a saved result does not know that. */
+    /**
+     * A digest of pagetwin's code and the design's, or null if results of this design cannot be reused. That is so for
+     * C files, whose report says which lines ran: a saved result does not know that.
+     */
     private static @Nullable String digestOf(Design design) {
         List<Path> pagetwin = ClassFiles.placesOf(Machine.class, Kernel.class, TableFile.class);
         String loadedCode = design.origin().digest();
@@ -56,18 +64,22 @@ final class TableFile {
         return Designs.ALL.contains(design) ? ClassFiles.digest(pagetwin) : null;
     }
 
+    /** The file for the full result of a search, or null if results cannot be reused. */
     private @Nullable Path savedFile(Question question) {
         Design design = question.design();
-        return code == null
-                ? null
-                : directory.resolve(Digest.of(
-                                code,
-                                question.preset().name(),
-                                question.preset().bounds().toString(),
-                                design == null ? "" : design.name(),
-                                List.of(question.compare(), question.symmetry(), question.depth(), question.maxStates())
-                                        .toString())
-                        + ".json");
+        String digest = codeDigest;
+        if (digest == null) {
+            return null;
+        }
+        String limits = List.of(question.compare(), question.symmetry(), question.depth(), question.maxStates())
+                .toString();
+        String name = Digest.of(
+                digest,
+                question.preset().name(),
+                question.preset().bounds().toString(),
+                design == null ? "" : design.name(),
+                limits);
+        return directory.resolve(name + ".json");
     }
 
     /** Adds and returns the row that an earlier run has finished; null if there is none. */
@@ -84,7 +96,7 @@ final class TableFile {
         return row;
     }
 
-    /** A damaged file only costs its search. */
+    /** Reads a saved result. Returns null if the file is damaged, so that the search runs again. */
     private static @Nullable Saved read(Path source) {
         try {
             Saved saved = new Gson().fromJson(Files.readString(source), Saved.class);

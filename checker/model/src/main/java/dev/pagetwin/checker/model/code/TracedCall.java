@@ -7,7 +7,8 @@ import java.util.Set;
 import java.util.List;
 
 /**
- * A call of a hook by core mm or the checker, or of a service by a hook.
+ * One recorded call in the trace of a step. It is either a call of a <em>hook</em>, which is a method of the design
+ * that core mm or the checker calls, or a call of a <em>service</em>, which is a kernel function that a hook calls.
  *
  * @param name the method
  * @param text the call with its arguments and result, such as {@code tagged(pfn=p0) = true}

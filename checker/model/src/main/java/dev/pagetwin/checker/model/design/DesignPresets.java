@@ -16,17 +16,27 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Adapts presets to a design. Most presets have one granule and the tags 0 and 1. That is enough for the reference,
- * which only copies tags. Another design may encode them, so it also gets every bit of a tag and several granules.
+ * Adapts presets, which are named machine configurations with a set of operations, to the design under test.
+ *
+ * <p>Most presets have pages of one granule (the 16 bytes that share a tag), and only the tags 0 and 1. That is enough
+ * for the reference implementation, which only copies tags. Another design may pack or compress them, so it is also
+ * tested with all 16 tag values and with several granules.
  */
 public final class DesignPresets {
     private static final int TAG_VALUES = 16;
+
+    /** Enough granules to show a wrong order of tags, and few enough for a fast run. */
     private static final int GRANULES = 4;
+
+    /** The granules of a real 4 KiB page. */
     private static final int GRANULES_4K = 256;
 
     private DesignPresets() {}
 
-    /** The preset with tags saved and zeroed where the design does it. The reference can do it anywhere. */
+    /**
+     * The preset, changed to save and zero tags at the moments at which the design does. The reference implementation
+     * supports every such setting, so its presets stay as they are.
+     */
     public static Preset fitting(Preset preset, Design design) {
         return preset.withBounds(
                 preset.bounds().withProfile(design.profile(preset.bounds().profile())));
@@ -95,8 +105,15 @@ public final class DesignPresets {
     }
 
     /**
-     * The variants among which random runs choose. Few values make equal pages likely, one granule makes every page
-     * uniform, several granules test their order, and a real page tests an encoding.
+     * The variants of a preset among which random runs choose. For the reference, and for a preset that is large or has
+     * no tags, there is only one. Otherwise there are four:
+     *
+     * <ol>
+     *   <li>all tag values in a few granules, to test their order;
+     *   <li>the preset's own few values, which make equal pages likely;
+     *   <li>all tag values in the preset's own granules, usually one, so that a page has one tag throughout;
+     *   <li>pages of the real size, to test an encoding.
+     * </ol>
      */
     public static List<Preset> forRandomRuns(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
@@ -108,10 +125,12 @@ public final class DesignPresets {
         Preset realPages = new Preset(
                 preset.name(),
                 preset.theme(),
-                withAllTags(fitting, GRANULES_4K, 2).bounds(),
+                withAllTags(fitting, GRANULES_4K, /* minData= */ 2).bounds(),
                 paths,
                 preset.frozen());
-        return List.of(withAllTags(fitting, GRANULES, 2), fitting, withAllTags(fitting, 1, 2), realPages);
+        Preset severalGranules = withAllTags(fitting, GRANULES, /* minData= */ 2);
+        Preset uniformPages = withAllTags(fitting, /* minGranules= */ 1, /* minData= */ 2);
+        return List.of(severalGranules, fitting, uniformPages, realPages);
     }
 
     /** Each preset, followed by itself on the design's other CPUs if those make a difference. */
@@ -128,17 +147,17 @@ public final class DesignPresets {
 
     /** The preset with every operation, and with room for another process and folio. */
     public static Preset widened(Preset preset) {
-        Bounds b = withAllTags(preset, 1, 2).bounds();
-        int folio = 1 << b.order();
-        Bounds wider = b.withOffsets(2 * b.offsets())
-                .withPages(b.pages() + folio)
-                .withSizes(Math.min(Bounds.MAX_MMS, b.mms() + 1), b.vas() + folio, b.slots() + b.devices() * folio);
+        Bounds bounds = withAllTags(preset, /* minGranules= */ 1, /* minData= */ 2).bounds();
+        int folioPages = 1 << bounds.order();
+        Bounds wider = bounds.withOffsets(2 * bounds.offsets())
+                .withPages(bounds.pages() + folioPages)
+                .withSizes(Math.min(Bounds.MAX_MMS, bounds.mms() + 1), bounds.vas() + folioPages, bounds.slots() + bounds.devices() * folioPages);
         return new Preset(preset.name(), preset.theme(), wider, Preset.MORE, Set.of());
     }
 
     /**
-     * The variant to exhaust. It has no more states than the preset: programs store 0 or 15 to the last granule, in
-     * place of 0 or 1 to the only one.
+     * The variant of a preset for an exhaustive search. It tests all four bits of a tag and several granules, yet has
+     * no more states than the preset: programs store 0 or 15 to the last granule, in place of 0 or 1 to the only one.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
@@ -147,6 +166,7 @@ public final class DesignPresets {
                 || preset.bounds().granules() != 1) {
             return fitting;
         }
+        // A "frozen" argument value is one that no step may use. Freeze the tags 1 to 14, and all granules but the last.
         Set<String> frozen = new HashSet<>(preset.frozen());
         for (OpKind kind : Ops.KINDS) {
             for (int tag = 1; tag < TAG_VALUES - 1; tag++) {
@@ -157,24 +177,25 @@ public final class DesignPresets {
             }
         }
         return new Preset(
-                preset.name(), preset.theme(), withAllTags(fitting, GRANULES, 1).bounds(), preset.paths(), frozen);
+                preset.name(), preset.theme(), withAllTags(fitting, GRANULES, /* minData= */ 1).bounds(), preset.paths(), frozen);
     }
 
+    /** The preset with all 16 tag values, and with at least this many granules and data values. */
     private static Preset withAllTags(Preset preset, int minGranules, int minData) {
-        Bounds b = preset.bounds();
+        Bounds bounds = preset.bounds();
         return preset.withBounds(new Bounds(
-                b.mms(),
-                b.vas(),
-                b.pages(),
-                b.slots(),
-                Math.max(b.granules(), minGranules),
+                bounds.mms(),
+                bounds.vas(),
+                bounds.pages(),
+                bounds.slots(),
+                Math.max(bounds.granules(), minGranules),
                 TAG_VALUES,
-                Math.max(b.data(), minData),
-                b.profile(),
-                b.offsets(),
-                b.order(),
-                b.devices(),
-                b.cont(),
-                b.regions()));
+                Math.max(bounds.data(), minData),
+                bounds.profile(),
+                bounds.offsets(),
+                bounds.order(),
+                bounds.devices(),
+                bounds.cont(),
+                bounds.regions()));
     }
 }

@@ -20,7 +20,9 @@ import dev.pagetwin.spec.tagstorage.Region;
 import java.util.function.Function;
 
 /**
- * Current arm64 MTE, or a variant of it. The {@link Profile} selects whether tags are saved at writeback or unmap.
+ * pagetwin's reference design: arm64 MTE as in current Linux. Other instances are variants with one part replaced, such
+ * as the seeded (deliberately planted) bugs. The {@link Profile} of the machine selects whether tags are saved at
+ * writeback or at unmap. The static methods boot model kernels for all other designs too.
  *
  * @param name the design's name, which seeded bugs keep
  * @param hooks creates the architecture hooks
@@ -40,7 +42,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
         return paths.replaces(TagStorage.class) || paths.replaces(Storage.class);
     }
 
-    /** A bug of any path may depend on a page's place in its block. */
+    /** True only with unchanged core mm code. A replaced part may depend on a page's position in its block. */
     @Override
     public boolean treatsPagesOfBlockAlike() {
         return paths.isReference();
@@ -72,8 +74,8 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
     }
 
     /**
-     * Like {@link #boot(Bounds, ArchHooks, Paths)}, for code that we have not written. That must not count on zero tags
-     * in a frame's first use.
+     * Like {@link #boot(Bounds, ArchHooks, Paths)}, but every frame starts with the highest tag in place of 0. This
+     * exposes a user's design that relies on zero tags in a frame's first use.
      */
     public static Kernel bootWithStaleTags(Bounds bounds, ArchHooks hooks, Paths paths) {
         Kernel kernel = boot(bounds, hooks, paths);

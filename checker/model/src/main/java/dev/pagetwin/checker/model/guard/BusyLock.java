@@ -5,19 +5,26 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The other CPU of a {@link LockRace}, for a design in Java or C. */
+/**
+ * Simulates another CPU that holds a lock, so that the failure path of a design's trylock gets tested. A
+ * {@link LockRace} says which trylock of a step is to fail: the first, the second and so on. That lock then stays busy
+ * until the design has waited for it, or has tried it many times.
+ */
 public final class BusyLock {
-    /** Few steps try more locks. */
+    /** The highest number of a trylock that searches make fail. Few steps have more. */
     public static final int MOST_TRYLOCKS = 4;
 
     /** The other CPU is done after so many tries, so that a design may spin on a trylock. */
     private static final int TRIES_UNTIL_RELEASE = 100;
 
+    /** The race of the step that this thread is running, or null. */
     private static final ThreadLocal<@Nullable BusyLock> IN_STEP = new ThreadLocal<>();
 
     private final StepListener listener;
     private int triesUntilRace;
     private int triesUntilRelease = TRIES_UNTIL_RELEASE;
+
+    /** The lock that the other CPU holds, or null. */
     private @Nullable Object held;
 
     private BusyLock(LockRace race, StepListener listener) {
@@ -35,7 +42,7 @@ public final class BusyLock {
         }
     }
 
-    /** Counts a try of a lock that another task could hold, and returns whether one does. */
+    /** Counts a trylock of a lock that another task could hold. Returns whether the trylock fails. */
     static boolean failsTry(Object lock, Supplier<String> name) {
         BusyLock other = IN_STEP.get();
         if (other == null) {

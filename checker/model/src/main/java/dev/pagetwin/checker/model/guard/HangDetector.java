@@ -5,29 +5,44 @@ import java.util.Objects;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Aborts a hook that would not return. A step has a budget of loop iterations, calls and array elements, so no clock is
- * involved. The design cannot catch an abort for good: its every loop and return throws it again, until the checker has
- * {@linkplain Thrown#caught caught} it.
+ * Aborts a hook (a method of a user's design) that would never return.
+ *
+ * <p>The design's bytecode is instrumented to call {@link #count} before each return and backward jump, and
+ * {@link #allocate} before it creates an array. Each step has a budget of such counts, which grows with the size of the
+ * machine. No clock is involved, so the verdict does not depend on the speed or the load of the computer.
+ *
+ * <p>When the budget is used up, the detector throws. The design cannot swallow that exception: each further loop and
+ * return throws it again, until the checker has {@linkplain Thrown#caught caught} it. Each thread has its own detector.
  */
 public final class HangDetector {
     private static final long MIN_BUDGET = 1_000_000;
     private static final long MAX_BUDGET = 200_000_000;
 
-    /** A step and its checks may visit each granule of each page, and search all pages for each page. */
+    /** A step and its checks may visit each granule of each page. This is the budget for each visit. */
     private static final int PER_GRANULE = 32;
 
+    /** A step may also search all pages for each page. This is the budget for each such pair. */
     private static final int PER_PAIR_OF_PAGES = 4;
+
+    /** A new array costs one count for this many elements. */
     private static final int ELEMENTS_PER_COUNT = 64;
 
     private static final ThreadLocal<@Nullable HangDetector> OF_THREAD = new ThreadLocal<>();
 
-    /** Most searches have one thread, which finds its detector here in a fraction of the time. */
+    /**
+     * The thread that has loaded this class. Its detector is in a static field, which is much faster than a
+     * thread-local one, and most searches have only this thread.
+     */
     private static final Thread FIRST_THREAD = Thread.currentThread();
 
     private static final HangDetector OF_FIRST_THREAD = new HangDetector();
 
+    /** What is left of the step's budget. Negative if it is used up, or if an abort is in progress. */
     private long left = MIN_BUDGET;
+
     private long budget = MIN_BUDGET;
+
+    /** The reason for the abort in progress, or null. */
     private @Nullable Throwable pendingAbort;
 
     private HangDetector() {}
@@ -45,12 +60,12 @@ public final class HangDetector {
         if (Thread.currentThread() == FIRST_THREAD) {
             return OF_FIRST_THREAD;
         }
-        HangDetector own = OF_THREAD.get();
-        if (own == null) {
-            own = new HangDetector();
-            OF_THREAD.set(own);
+        HangDetector detector = OF_THREAD.get();
+        if (detector == null) {
+            detector = new HangDetector();
+            OF_THREAD.set(detector);
         }
-        return own;
+        return detector;
     }
 
     /** Resets the budget for code that runs without a kernel, such as a constructor. */
@@ -108,9 +123,13 @@ public final class HangDetector {
         return fail("does not return from");
     }
 
-    /** Aborts the hook as a failure. The hook's name is appended to {@code deed}. */
-    public static RuntimeException fail(String deed) {
-        return abort(new Hang(deed + " " + hook()));
+    /**
+     * Aborts the hook as a failure.
+     *
+     * @param problem the start of the message, such as "does not return from". The hook's name is appended
+     */
+    public static RuntimeException fail(String problem) {
+        return abort(new Hang(problem + " " + runningHookName()));
     }
 
     /**
@@ -120,32 +139,32 @@ public final class HangDetector {
      * @throws RuntimeException or whatever else the reason is
      */
     public static RuntimeException abort(Throwable reason) {
-        HangDetector own = ofThread();
-        Throwable first = Objects.requireNonNullElse(own.pendingAbort, reason);
-        own.pendingAbort = first;
-        own.left = -1;
+        HangDetector detector = ofThread();
+        Throwable first = Objects.requireNonNullElse(detector.pendingAbort, reason);
+        detector.pendingAbort = first;
+        detector.left = -1;
         throw Thrown.rethrow(first);
     }
 
     /** Ends the abort in progress and returns its reason; null if there is none. */
     static @Nullable Throwable endAbort() {
-        HangDetector own = ofThread();
-        Throwable reason = own.pendingAbort;
-        own.reset(own.budget);
+        HangDetector detector = ofThread();
+        Throwable reason = detector.pendingAbort;
+        detector.reset(detector.budget);
         return reason;
     }
 
     /** The name of the design's outermost method that is executing, or else of the reference implementation's. */
-    private static String hook() {
+    private static String runningHookName() {
         String hook = null;
-        String step = "a hook";
+        String referenceMethod = "a hook";
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
             if (Thrown.isForeign(frame)) {
                 hook = frame.getMethodName();
             } else if (Thrown.isOfImplementation(frame)) {
-                step = frame.getMethodName() + " in " + frame.getFileName();
+                referenceMethod = frame.getMethodName() + " in " + frame.getFileName();
             }
         }
-        return hook == null ? step : hook;
+        return hook == null ? referenceMethod : hook;
     }
 }

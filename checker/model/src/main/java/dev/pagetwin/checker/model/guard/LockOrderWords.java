@@ -13,9 +13,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Saves the lock orders of a design with its state, for an exhaustive search. Each order is its number of locks, and a
- * word for each: twice its id, plus 1 if it is shared. The places are left out, since a failure is reported from its
- * replay.
+ * Encodes the lock orders that {@link LockRules} has seen as 64-bit words, so that an exhaustive search can save and
+ * restore them with the design's state. The layout is:
+ *
+ * <pre>
+ * the design's own words
+ * for each order: the number of its locks, then for each lock 2 * id + (1 if it is shared)
+ * the number of the design's own words
+ * </pre>
+ *
+ * <p>The last lock of an order is the one that was waited for. The source lines that took the locks are not saved,
+ * since a failure is reported from a replay.
  */
 public final class LockOrderWords {
     private LockOrderWords() {}
@@ -31,6 +39,7 @@ public final class LockOrderWords {
         for (Order order : rules.orders()) {
             List<Taken> locks = new ArrayList<>(order.held());
             locks.add(order.next());
+            // The first word is the number of locks.
             LongArrayList words = LongArrayList.newListWith(locks.size());
             for (Taken taken : locks) {
                 Long id = ids.apply(taken.lock());
@@ -38,7 +47,8 @@ public final class LockOrderWords {
                     words.add(2 * id + (taken.shared() ? 1 : 0));
                 }
             }
-            if (words.size() == 1 + locks.size()) {
+            boolean everyLockHasId = words.size() == 1 + locks.size();
+            if (everyLockHasId) {
                 sorted.add(words.toArray());
             }
         }

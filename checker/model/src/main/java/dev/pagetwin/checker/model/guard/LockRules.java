@@ -12,21 +12,30 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rules for the locks of one instance of a design, in Java or C: a hook returns with no lock held, and locks are
- * taken in one order. A design has one thread, so it never deadlocks here. As in lockdep, it is enough to see each
- * order once in a run.
+ * Checks the locking of one instance of a design, in Java or C, as lockdep does. There are two rules:
  *
- * <p>A cycle is no violation if two of its steps hold a common outer lock, or if one of them is a trylock. Not
- * thread-safe.
+ * <ul>
+ *   <li>A hook (a method that core mm calls) returns with no lock held.
+ *   <li>Locks are always taken in the same order.
+ * </ul>
+ *
+ * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that it waits for a lock while
+ * it holds others, this class records an {@link Order}. If the recorded orders form a cycle, such as "B under A" and "A
+ * under B", tasks that ran them at once could deadlock, and that is a violation. A cycle is harmless if two of its
+ * orders hold a common outer lock, or if one of them is a trylock.
+ *
+ * <p>Not thread-safe.
  */
 public final class LockRules {
+    /** The locks that are held now, the outermost first. */
     private final List<Taken> held = new ArrayList<>();
+
     private final List<Order> orders = new ArrayList<>();
     private final Function<Taken, String> describe;
 
     private boolean hasBeenBusy;
 
-    /** For each lock, the others that were held whenever it was. */
+    /** For each lock, its outer locks: the others that were held every time that it was held. */
     private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
 
     /**
@@ -40,6 +49,7 @@ public final class LockRules {
 
     /** A lock that was waited for while others were held, the outermost first. */
     public record Order(List<Taken> held, Taken next) {
+        /** The acquisition of this lock among the held ones, or null. */
         private @Nullable Taken holding(Object lock) {
             return find(held, lock);
         }
@@ -52,6 +62,7 @@ public final class LockRules {
             });
         }
 
+        /** Whether this order has the same locks in the same sequence, wherever they were taken. */
         private boolean hasSameLocks(List<Taken> otherHeld, Taken otherNext) {
             boolean same = next.lock().equals(otherNext.lock()) && held.size() == otherHeld.size();
             for (int i = 0; same && i < held.size(); i++) {
@@ -116,7 +127,7 @@ public final class LockRules {
      * @throws Violation if earlier hooks have taken the locks in the opposite order
      */
     public void acquire(Taken next, boolean waits) {
-        if (waits && !held.isEmpty() && !holds(next.lock()) && isNew(next)) {
+        if (waits && !held.isEmpty() && !holds(next.lock()) && isNewOrder(next)) {
             List<Order> cycle = new ArrayList<>(List.of(new Order(List.copyOf(held), next)));
             if (closesCycle(cycle)) {
                 throw wrongOrder(cycle);
@@ -131,15 +142,23 @@ public final class LockRules {
     }
 
     /**
-     * Whether a trylock finds that another CPU holds the lock. None can if no hook has taken it yet, since it may be
-     * new. Nor can one if this task holds it already, or has exclusively a lock that has always been held around it.
+     * Decides whether a trylock fails because another CPU holds the lock; see {@link BusyLock}. No other CPU can hold
+     * it in these cases:
+     *
+     * <ul>
+     *   <li>No hook has taken the lock yet, so it may be new.
+     *   <li>This task holds it already.
+     *   <li>This task holds one of its outer locks exclusively.
+     * </ul>
      */
     public boolean isBusy(Taken wanted) {
         Set<Object> outer = outerLocks.get(wanted.lock());
-        boolean isBusy = outer != null
-                && !holdsAny(
-                        taken -> taken.lock().equals(wanted.lock()) || !taken.shared() && outer.contains(taken.lock()))
-                && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
+        if (outer == null) {
+            return false;
+        }
+        boolean othersAreExcluded =
+                holds(wanted.lock()) || holdsAny(taken -> !taken.shared() && outer.contains(taken.lock()));
+        boolean isBusy = !othersAreExcluded && BusyLock.failsTry(wanted.lock(), () -> describe.apply(wanted));
         hasBeenBusy |= isBusy;
         return isBusy;
     }
@@ -149,12 +168,16 @@ public final class LockRules {
         return hasBeenBusy;
     }
 
-    private boolean isNew(Taken next) {
+    /** Whether taking this lock under the held ones is an order that was not recorded yet. */
+    private boolean isNewOrder(Taken next) {
         return orders.stream().noneMatch(known -> known.hasSameLocks(held, next));
     }
 
     /**
-     * Extends a chain of tasks, each waiting for a lock that the next one holds, until the last waits for the first.
+     * Searches depth first for a deadlock. {@code chain} stands for tasks that each wait for a lock which the next one
+     * holds. It is extended with recorded orders until the last task waits for the first.
+     *
+     * @return whether such a cycle exists; {@code chain} then holds it
      */
     private boolean closesCycle(List<Order> chain) {
         Object wanted = chain.get(chain.size() - 1).next().lock();
@@ -175,6 +198,7 @@ public final class LockRules {
         return false;
     }
 
+    /** Describes a cycle, as in "takes B under A, but earlier took A under B". */
     private Violation wrongOrder(List<Order> cycle) {
         List<String> parts = new ArrayList<>();
         Order waiter = cycle.get(cycle.size() - 1);
@@ -207,7 +231,7 @@ public final class LockRules {
         }
     }
 
-    /** With locking hand over hand, the outer lock is released first. */
+    /** A lock that is released while an inner one stays held, as in hand-over-hand locking, is no outer lock of it. */
     private void forgetOuterLocksThatAreGone() {
         held.forEach(
                 inner -> outerLocks.getOrDefault(inner.lock(), new HashSet<>()).removeIf(outer -> !holds(outer)));

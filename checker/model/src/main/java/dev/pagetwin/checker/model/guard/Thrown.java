@@ -15,8 +15,12 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes exceptions thrown by designs. The JIT omits the message and stack trace of frequent exceptions, so the last
- * known source location of each is cached.
+ * Handles the exceptions that come out of a design or of the reference implementation: finds the real failure behind
+ * one, words it, and finds the source line that has thrown it.
+ *
+ * <p>The JIT compiler complicates this. Once an exception such as a {@code NullPointerException} is frequent, the JVM
+ * throws it without message and stack trace. So the {@link #text} of such an exception is only its class name, and the
+ * last known {@link Place} for each text is cached.
  */
 public final class Thrown {
     /** The name of the class loader of a user's design, by which its stack frames are known. */
@@ -31,8 +35,10 @@ public final class Thrown {
     /** A line that is on the stack this often is part of a recursion. */
     private static final int RECURSIVE = 8;
 
+    /** How many stack frames are shown for an exception of the reference implementation. */
     private static final int IMPLEMENTATION_FRAMES = 4;
 
+    /** Where each exception was last thrown, by its {@link #text}. */
     private static final Map<String, Place> PLACES = new ConcurrentHashMap<>();
 
     /**
@@ -73,8 +79,9 @@ public final class Thrown {
     }
 
     /**
-     * Whether a hook or the implementation ran out of memory although most of the heap is free without it. Only the
-     * first few such errors have a stack trace.
+     * Whether the error comes from one huge allocation of a hook or the implementation, and not from a heap that the
+     * search has filled. That is assumed if most of the heap is free afterwards. Only the first few such errors have a
+     * stack trace, so a later one is recognised by its cached place.
      */
     private static boolean isHugeAllocation(OutOfMemoryError error) {
         boolean inDesign = error.getStackTrace().length == 0
@@ -168,9 +175,11 @@ public final class Thrown {
         return place == null ? null : place.text();
     }
 
+    /** The innermost line of a user's design on the exception's stack, or null if there is none. */
     private static @Nullable Place placeInDesign(Throwable e) {
         Throwable cause = e.getCause();
-        if (cause != null && (e instanceof LinkageError || e instanceof BadInput) && designFrame(cause) != null) {
+        boolean isWrapper = e instanceof LinkageError || e instanceof BadInput;
+        if (isWrapper && cause != null && designFrame(cause) != null) {
             return placeInDesign(cause);
         }
         StackTraceElement frame = designFrame(e);
@@ -180,7 +189,7 @@ public final class Thrown {
         if (e instanceof HangDetector.Hang) {
             return new Place(line(frame), message(e), /* inDesign= */ true, /* isEndlessLoop= */ true);
         }
-        boolean messageSaysAll = e instanceof LockRules.Violation || thrownByJvm(e) && e.getMessage() != null;
+        boolean messageSaysAll = e instanceof LockRules.Violation || (thrownByJvm(e) && e.getMessage() != null);
         return new Place(
                 line(frame) + ", in " + frame.getMethodName(),
                 messageSaysAll ? message(e) : typeAndMessage(e),
@@ -203,6 +212,7 @@ public final class Thrown {
         return frame.getFileName() + ":" + frame.getLineNumber();
     }
 
+    /** The innermost stack frame in a user's design, or null. For a stack overflow, a frame of the recursion. */
     private static @Nullable StackTraceElement designFrame(Throwable e) {
         List<StackTraceElement> frames =
                 Stream.of(e.getStackTrace()).filter(Thrown::isForeign).toList();
@@ -210,7 +220,7 @@ public final class Thrown {
             return null;
         }
         if (e instanceof StackOverflowError) {
-            // The innermost frame depends on the JIT compiler.
+            // Where the stack ran out depends on the JIT compiler, so pick a line that is the same in each run.
             return frames.stream()
                     .distinct()
                     .filter(frame -> Collections.frequency(frames, frame) >= RECURSIVE)

@@ -17,21 +17,34 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Ends a check in which the reference implementation does not return from a step. The {@link HangDetector} counts the
- * work of a user's design, but the reference runs unchanged, for speed. So the check gets a thread of its own, and the
- * caller watches the stacks of all threads that take steps for it. The limit is CPU time, so neither load nor a
- * debugger matters. Java cannot stop the thread that is stuck: it runs until the process ends.
+ * work of a user's design, but the reference is not instrumented, for speed. So it is watched from outside:
+ *
+ * <ol>
+ *   <li>{@link #watch} runs the check on a thread of its own.
+ *   <li>Each thread of the check calls {@link #follow} when it begins a boot or a step.
+ *   <li>Twice a second, the watching thread samples the stacks of those threads. If one has stayed in the same step and
+ *       in the same method of the implementation for {@link #MAX_SECONDS}, the check is given up.
+ * </ol>
+ *
+ * <p>The limit is CPU time, so neither load nor a debugger matters. Java cannot stop the thread that is stuck: it runs
+ * until the process ends.
  */
 public final class Watchdog {
     /** The CPU time that one boot or step may spend in the implementation. */
     public static final int MAX_SECONDS = 10;
 
+    /** The start of the message for an endless loop. */
     public static final String ENDLESS = "does not return from ";
 
-    private static final long MILLIS_PER_LOOK = 500;
+    private static final long MILLIS_PER_SAMPLE = 500;
 
+    /** The watchdog of the current thread. Threads that the check starts inherit it. */
     private static final InheritableThreadLocal<@Nullable Watchdog> OF_THREAD = new InheritableThreadLocal<>();
 
+    /** The boot or step that each thread has begun last. */
     private final Map<Thread, Followed> followed = new ConcurrentHashMap<>();
+
+    /** What the samples so far have shown of each thread. Only the watching thread uses this. */
     private final Map<Thread, Stay> stays = new HashMap<>();
 
     /** One boot or one step. */
@@ -71,9 +84,9 @@ public final class Watchdog {
         worker.start();
         while (true) {
             try {
-                return task.get(MILLIS_PER_LOOK, TimeUnit.MILLISECONDS);
+                return task.get(MILLIS_PER_SAMPLE, TimeUnit.MILLISECONDS);
             } catch (TimeoutException stillWorking) {
-                watchdog.look();
+                watchdog.sampleAllThreads();
             } catch (ExecutionException e) {
                 throw Thrown.rethrow(Objects.requireNonNullElse(e.getCause(), e));
             } catch (InterruptedException e) {
@@ -89,7 +102,10 @@ public final class Watchdog {
         return new HangDetector.Hang(ENDLESS + loop.getMethodName() + " in " + loop.getFileName());
     }
 
-    /** Notes what the current thread begins now. Each call needs an object of its own. */
+    /**
+     * Notes the boot or step that the current thread begins now. Steps are told apart by the identity of {@code work},
+     * so each call needs a new object.
+     */
     public static void follow(Followed work) {
         Watchdog watchdog = OF_THREAD.get();
         if (watchdog != null) {
@@ -97,30 +113,32 @@ public final class Watchdog {
         }
     }
 
-    private void look() {
+    private void sampleAllThreads() {
         followed.keySet().removeIf(thread -> !thread.isAlive());
         stays.keySet().retainAll(followed.keySet());
-        followed.forEach(this::lookAt);
+        followed.forEach(this::sampleThread);
     }
 
     @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId()
-    private void lookAt(Thread thread, Followed work) {
+    private void sampleThread(Thread thread, Followed work) {
         long nanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
         List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
         Collections.reverse(frames);
-        Stay before = stays.get(thread);
-        List<StackTraceElement> kept = before == null ? List.of() : common(before.frames(), frames);
-        StackTraceElement loop = innermostOfImplementation(kept);
-        if (before == null || before.work() != work || loop == null) {
+        Stay previous = stays.get(thread);
+        List<StackTraceElement> unchangedFrames = previous == null ? List.of() : commonPrefix(previous.frames(), frames);
+        StackTraceElement loop = innermostOfImplementation(unchangedFrames);
+        if (previous == null || previous.work() != work || loop == null) {
+            // The thread has moved on, so its time starts again.
             stays.put(thread, new Stay(work, frames, nanos));
-        } else if (nanos - before.sinceNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
-            stays.put(thread, new Stay(work, kept, before.sinceNanos()));
+        } else if (nanos - previous.sinceNanos() < TimeUnit.SECONDS.toNanos(MAX_SECONDS)) {
+            stays.put(thread, new Stay(work, unchangedFrames, previous.sinceNanos()));
         } else {
             work.giveUp(loop);
         }
     }
 
-    private static List<StackTraceElement> common(List<StackTraceElement> first, List<StackTraceElement> second) {
+    /** The outermost frames in which two stacks are in the same methods. */
+    private static List<StackTraceElement> commonPrefix(List<StackTraceElement> first, List<StackTraceElement> second) {
         int depth = 0;
         while (depth < Math.min(first.size(), second.size())
                 && first.get(depth).getClassName().equals(second.get(depth).getClassName())
@@ -130,7 +148,10 @@ public final class Watchdog {
         return first.subList(0, depth);
     }
 
-    /** Null if the frames have none of the implementation, or if it waits for a design's hook. */
+    /**
+     * The innermost frame of the implementation. Null if there is none, or if it has called a design's hook or the
+     * checker, and so is not the one that loops.
+     */
     private static @Nullable StackTraceElement innermostOfImplementation(List<StackTraceElement> frames) {
         StackTraceElement innermost = null;
         for (StackTraceElement frame : frames) {

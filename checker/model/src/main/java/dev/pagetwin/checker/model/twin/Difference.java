@@ -23,10 +23,8 @@ import org.apiguardian.api.API;
 public record Difference(StatePath place, String spec, String impl) {
     private static final String EARLIER_LOCK_ORDER = "earlier lock order";
 
-    /** Decimal digits. */
-    private static final String NUMBER = "[0-9]+";
-
-    private static final String NON_ZERO_NUMBER = "[1-9][0-9]*";
+    private static final String HEX_NUMBER = "[0-9a-f]+";
+    private static final String NON_ZERO_HEX_NUMBER = "[1-9a-f][0-9a-f]*";
 
     /** A tag or a small value that a program has read. */
     private static final String HEX_DIGIT = "[0-9a-f]";
@@ -64,7 +62,7 @@ public record Difference(StatePath place, String spec, String impl) {
 
     /** Whether a read has returned a wrong value other than 0. A tag is printed as a hexadecimal digit. */
     boolean isWrongNonZeroRead() {
-        return isResult() && spec.matches("[0-9a-f]+") && impl.matches("[1-9a-f][0-9a-f]*");
+        return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
     }
 
     /** Whether data or tags are neither those that were stored nor 0. */
@@ -72,7 +70,7 @@ public record Difference(StatePath place, String spec, String impl) {
         String stored = LongTags.withoutRemark(spec);
         String found = LongTags.withoutRemark(impl);
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
-        if (!isContent || !found.matches(HEX_DIGIT + "+") || found.length() != stored.length()) {
+        if (!isContent || !found.matches(HEX_NUMBER) || found.length() != stored.length()) {
             return false;
         }
         return IntStream.range(0, found.length())

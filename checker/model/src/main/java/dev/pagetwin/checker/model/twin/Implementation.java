@@ -315,8 +315,8 @@ public final class Implementation {
     }
 
     /**
-     * Whether the other CPU's access really took place during the last raced step. A race names the nth access of the
-     * step to a PTE as its moment. False means that the step had fewer, so a search need not try a later moment.
+     * Whether the last step and its race really overlapped. A race names its moment by a number, such as "before the
+     * second write to this PTE". False means that this moment never came, so a search need not try a higher number.
      */
     public boolean raceOverlapped() {
         return overlapped;

@@ -9,6 +9,7 @@ import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import java.util.BitSet;
@@ -18,8 +19,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Tag hooks as a user writes them, with the services that the reference does not need: kernel buffers, and a tag lock
- * of its own.
+ * A correct sample design for pagetwin's own test suite, written as a user would write it. It saves the tags of each
+ * swap slot in a kernel buffer, and has a tag lock of its own. So it tests the services (the methods of {@code env()})
+ * that the reference implementation does not use.
  */
 @Symmetric
 public final class BufferHooks extends Mte {
@@ -30,7 +32,10 @@ public final class BufferHooks extends Mte {
     @Override
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {}
 
-    /** This override has no {@code Guarantee}, so the fast loops must call it. */
+    /**
+     * Initialises the tags when a PTE first exposes them. The kernel's fast loops may skip a hook whose effect is declared
+     * by a {@code Guarantee}. This override has none, which tests that they call it.
+     */
     @Override
     public void setPte(int mm, int va, long newPte) {
         if (PteCodec.exposesTags(newPte)) {
@@ -92,7 +97,9 @@ public final class BufferHooks extends Mte {
         return buffer != null;
     }
 
-    /** What the services tell a design about a page is what the specification says. */
+    /**
+     * An invariant: for the last page of each folio, the services give the head, size and flags of the specification.
+     */
     @Always
     boolean servicesDescribeEachPage(Machine spec) {
         for (Pfn head : spec.folios().keys()) {
@@ -108,6 +115,7 @@ public final class BufferHooks extends Mte {
         return true;
     }
 
+    /** Whether the page has this flag according to the specification. */
     private static boolean has(Machine m, Pfn page, PageFlag flag) {
         Folio folio = m.folio(page);
         Pfn head = m.head(page);
@@ -117,10 +125,7 @@ public final class BufferHooks extends Mte {
             case WRITEBACK -> folio.writeback();
             case SWAPBACKED -> !folio.lazyFree();
             case SWAPCACHE -> folio.cached();
-            case ANON ->
-                m.file().entries().keys().stream()
-                        .noneMatch(offset -> Objects.equals(m.file().resident(offset), page)
-                                || folio.cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
+            case ANON -> m.file().entries().keys().stream().noneMatch(offset -> isShmemPageAt(m, offset, page));
             case ANON_EXCLUSIVE -> m.page(page).exclusive();
             case KSM -> folio.ksm();
             case MAPPED ->
@@ -130,5 +135,11 @@ public final class BufferHooks extends Mte {
             case MTE_TAGGED -> m.page(page).tagged();
             case MTE_LOCK -> m.page(page).tagState() != TagState.UNTAGGED;
         };
+    }
+
+    /** Whether the page holds this offset of the shmem file, in the page cache or in the swap cache. */
+    private static boolean isShmemPageAt(Machine m, Offset offset, Pfn page) {
+        boolean isInPageCache = Objects.equals(m.file().resident(offset), page);
+        return isInPageCache || (m.folio(page).cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
     }
 }

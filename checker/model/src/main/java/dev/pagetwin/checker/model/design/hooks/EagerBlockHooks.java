@@ -7,13 +7,18 @@ import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.util.BitSet;
 
 /**
- * Tag storage hooks that choose the opposite of {@link LazyBlockHooks}: reserve at allocation, release a block with its
- * last page, and clean a block only at boot and after it has held data.
+ * A correct sample design for dynamic tag storage, in which a block of memory holds either tags or data. It makes the
+ * opposite choices to {@link LazyBlockHooks}: it reserves a block when a page is allocated, releases it with its last
+ * page, and cleans its cache lines only at boot and after it has held data.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
 public final class EagerBlockHooks extends MteSwapTags implements TagStorageHooks {
+    /** The blocks, by their first frame, that have held data since they were last cleaned. */
     private final BitSet dirty = new BitSet();
+
     private TagStorageEnv storage;
+
+    /** For each block, the number of pages whose tags it holds. */
     private int[] users;
 
     @Override

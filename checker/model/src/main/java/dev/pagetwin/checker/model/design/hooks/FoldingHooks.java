@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.design.hooks;
 
+import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
@@ -10,8 +11,9 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Page table hooks as a user writes them: folds a block once its PTEs allow that, and flushes only as much as the CPU
- * needs.
+ * A correct sample design for contpte, for pagetwin's own test suite, written as a user would write it. It
+ * <em>folds</em> a block of PTEs (sets {@code PTE_CONT} in all of them) as soon as they map consecutive pages of one
+ * folio, and unfolds it before one of them is cleared. It flushes the TLB only where the CPU needs that.
  */
 @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
 public final class FoldingHooks implements PageTableHooks {
@@ -22,6 +24,7 @@ public final class FoldingHooks implements PageTableHooks {
         env = services;
     }
 
+    /** Hardware may mark any PTE of a folded block, so the young and dirty bits are gathered from all of them. */
     @Override
     public long get(int mm, int va) {
         long pte = env.read(mm, va);
@@ -59,6 +62,7 @@ public final class FoldingHooks implements PageTableHooks {
             env.write(mm, va, PteCodec.NONE);
             return pte;
         }
+        // Hardware may set the dirty bit at any time, so retry until the cleared value is the one that was read.
         while (env.compareAndExchange(mm, va, pte, PteCodec.NONE) != pte) {
             pte = env.read(mm, va);
         }
@@ -68,23 +72,28 @@ public final class FoldingHooks implements PageTableHooks {
     @Override
     public void set(int mm, int va, long pte) {
         env.write(mm, va, pte);
-        if (va - blockOf(va) == env.contPtes() - 1 && canFold(mm, blockOf(va))) {
+        boolean isLastOfBlock = va - blockOf(va) == env.contPtes() - 1;
+        if (isLastOfBlock && canFold(mm, blockOf(va))) {
             convert(mm, blockOf(va), PteCodec::withCont);
         }
     }
 
-    /** What the services tell a design is what the specification says. */
+    /**
+     * An invariant: the services (the methods of {@code env}) describe the CPU and the folios as the specification
+     * does.
+     */
     @Always
     boolean servicesDescribeTheMachine(Machine spec) {
         Cpu cpu = spec.bounds().profile().cpu();
         return env.contPtes() == Math.max(1, spec.bounds().cont())
                 && env.bbmLevel() == cpu.bbmLevel()
                 && env.managesDirty() == cpu.managesDirty()
-                && spec.bounds().pfns().stream()
-                        .allMatch(pfn ->
-                                env.folioHead(pfn.index()) == spec.head(pfn).index()
-                                        && env.folioPages(pfn.index())
-                                                == spec.pagesOf(pfn).size());
+                && spec.bounds().pfns().stream().allMatch(pfn -> describesFolio(spec, pfn));
+    }
+
+    private boolean describesFolio(Machine spec, Pfn pfn) {
+        return env.folioHead(pfn.index()) == spec.head(pfn).index()
+                && env.folioPages(pfn.index()) == spec.pagesOf(pfn).size();
     }
 
     private boolean canFold(int mm, int block) {
@@ -100,7 +109,10 @@ public final class FoldingHooks implements PageTableHooks {
                         .allMatch(i -> env.read(mm, block + i) == PteCodec.advance(first, i));
     }
 
-    /** Break before make. Hardware may mark a PTE until it is cleared, so the flags come from the exchange. */
+    /**
+     * Folds or unfolds a block, by break-before-make: clears all its PTEs, flushes, and writes the changed ones.
+     * Hardware may mark a PTE until it is cleared, so the young and dirty bits are taken from the atomic exchanges.
+     */
     private void convert(int mm, int block, LongUnaryOperator change) {
         long first = env.exchange(mm, block, PteCodec.NONE);
         for (int i = 1; i < env.contPtes(); i++) {
@@ -114,6 +126,7 @@ public final class FoldingHooks implements PageTableHooks {
         }
     }
 
+    /** The first address of the block that contains {@code va}. */
     private int blockOf(int va) {
         return va & -env.contPtes();
     }

@@ -18,9 +18,12 @@ import java.util.BitSet;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The reference's tag hooks, with a picture of page tables, frames and swap that only the hooks' arguments have drawn.
- * The picture must be the specification's. So core mm fails if it leaves out a hook or gives it a wrong argument, also
- * one that arm64 does not need.
+ * A sample design that tests whether core mm calls every hook, and with the right arguments.
+ *
+ * <p>It handles tags as the reference does. In addition it keeps a <em>shadow copy</em> of the page tables, the
+ * allocated frames and the swap slots, which it updates only from the arguments of its hooks. After each step, the two
+ * {@code @Always} invariants compare that copy with the specification. So a missing hook call or a wrong argument is a
+ * failure, even for a hook that arm64 does not need.
  */
 public final class TrackingHooks extends MteSwapTags {
     /** In {@link #targets}: no PTE, or the zero page, which no hook announces. */
@@ -29,27 +32,43 @@ public final class TrackingHooks extends MteSwapTags {
     /** In {@link #targets}: slot 0. Further slots count down from here. */
     private static final int FIRST_SLOT = -2;
 
-    /** For each PTE, the frame that it maps or migrates, its swap slot, or {@link #NOTHING}. */
+    /**
+     * For each PTE, by {@link #index}, its <em>target</em>: the frame that it maps or migrates (0 and up), its swap
+     * slot (encoded as {@code FIRST_SLOT - slot}), or {@link #NOTHING}.
+     */
     private int[] targets = {};
 
-    // By PTE.
+    /** The PTEs through which user space can read tags. */
     private final BitSet exposesTags = new BitSet();
+
+    /** The PTEs of a child that the running fork has accounted for. */
     private final BitSet copied = new BitSet();
+
+    /** The PTEs that mapped an {@code MADV_FREE} page after the previous step. */
     private final BitSet lazyFree = new BitSet();
+
+    /** For each PTE, the offset of the shmem page that it mapped after the previous step, or {@link #NOTHING}. */
     private int[] shmemOffsets = {};
 
-    /** The target that a PTE is losing in this step. Unfolding its contpte block still sets the PTE once more. */
+    /**
+     * For each PTE, the target that it has lost in this step, or {@link #NOTHING}. Unfolding a contpte block writes the
+     * old PTE once more, and that write must not bring the target back.
+     */
     private int[] leaving = {};
 
-    // By address space.
+    /** The address spaces that exist. */
     private final BitSet alive = new BitSet();
+
+    /** The address spaces that a fork is still filling. */
     private final BitSet beingForked = new BitSet();
 
-    // By frame.
+    /** The frames that are in use. */
     private final BitSet allocated = new BitSet();
 
-    // By slot.
+    /** The slots whose page has left the swap cache. */
     private final BitSet onlyOnDevice = new BitSet();
+
+    /** The slots that were read since their page left the swap cache. */
     private final BitSet read = new BitSet();
 
     // ---- address spaces
@@ -78,7 +97,8 @@ public final class TrackingHooks extends MteSwapTags {
 
     @Override
     public void setPte(int mm, int va, long newPte) {
-        if (env().geometry().cont() == 1 || leaving[index(mm, va)] != targetOf(newPte)) {
+        boolean isRewriteByUnfold = env().geometry().cont() != 1 && leaving[index(mm, va)] == targetOf(newPte);
+        if (!isRewriteByUnfold) {
             require(targets[index(mm, va)] > FIRST_SLOT, "setPte over a swap entry without restoreOne");
             note(mm, va, newPte);
         }
@@ -177,21 +197,34 @@ public final class TrackingHooks extends MteSwapTags {
 
     // ---- the comparison
 
+    /** Whether the shadow copy has the specification's frames and slots. */
     @Always
     boolean hooksReportEachFrameAndSlot(Machine spec) {
-        return spec.bounds().pfns().stream().allMatch(pfn -> allocated.get(pfn.index()) == isInUse(spec, pfn))
-                && spec.bounds().slotIds().stream()
-                        .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
-                        .allMatch(slot -> onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null)
-                                && (read.get(slot.index()) || !spec.claimed(slot)));
+        for (Pfn pfn : spec.bounds().pfns()) {
+            if (allocated.get(pfn.index()) != isInUse(spec, pfn)) {
+                return false;
+            }
+        }
+        return spec.bounds().slotIds().stream()
+                .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
+                .allMatch(slot -> {
+                    boolean cacheAgrees = onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null);
+                    // A swap-in that has claimed the slot must have reported its read.
+                    return cacheAgrees && (read.get(slot.index()) || !spec.claimed(slot));
+                });
     }
 
-    /** Soft offline frees a page, and then takes it from the allocator. */
+    /**
+     * Whether the hooks should have reported a frame as allocated. One that soft offline holds was reported as freed.
+     */
     private static boolean isInUse(Machine spec, Pfn pfn) {
         return !spec.free(pfn) && spec.folio(pfn).lock() != FolioLock.OFFLINE;
     }
 
-    /** Also notes what no hook reports: that a step or a fork has ended, and which PTEs reclaim may drop. */
+    /**
+     * Whether the shadow copy has the specification's address spaces and PTEs. This runs after each step, so it also
+     * records what no hook reports: that the step or a fork has ended, and which PTEs reclaim may drop.
+     */
     @Always
     boolean hooksReportEachPte(Machine spec) {
         boolean agrees = true;
@@ -208,6 +241,7 @@ public final class TrackingHooks extends MteSwapTags {
                 }
                 boolean needsCopyPte = pte != null && beingForked.get(id.index());
                 agrees &= agrees(spec, at, pte) && (copied.get(at) || !needsCopyPte);
+                // Prepare for the next step.
                 leaving[at] = NOTHING;
                 Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
                 shmemOffsets[at] = offset == null ? NOTHING : offset.index();
@@ -221,6 +255,7 @@ public final class TrackingHooks extends MteSwapTags {
         return agrees;
     }
 
+    /** Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. */
     private boolean agrees(Machine spec, int at, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry) {
             return targets[at] == entry.page().index() && exposesTags.get(at) == entry.exposesTags();
@@ -241,6 +276,7 @@ public final class TrackingHooks extends MteSwapTags {
         return targets[at] == NOTHING;
     }
 
+    /** Records a PTE's new value in the shadow copy. */
     private void note(int mm, int va, long pte) {
         retarget(index(mm, va), targetOf(pte));
         exposesTags.set(index(mm, va), PteCodec.exposesTags(pte));
@@ -263,6 +299,7 @@ public final class TrackingHooks extends MteSwapTags {
         return PteCodec.isPresent(pte) ? PteCodec.pfn(pte) : NOTHING;
     }
 
+    /** The position of a PTE in the arrays and bit sets. */
     private int index(int mm, int va) {
         return mm * env().geometry().vas() + va;
     }
@@ -272,6 +309,7 @@ public final class TrackingHooks extends MteSwapTags {
         requireKnown(mm, va, targetOf(pte));
     }
 
+    /** Throws unless the shadow copy has this target at the address. */
     private void requireKnown(int mm, int va, int target) {
         require(targets[index(mm, va)] == target, "a PTE that earlier hooks have not put at this address");
     }

@@ -33,9 +33,16 @@ public final class Coverage implements Observer, Serializable {
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
     private final RaceCoverage races = new RaceCoverage();
+
+    /** The operations in which the design chose otherwise than the reference implementation. */
     private final TreeSet<String> differing = new TreeSet<>();
+
+    /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final TreeSet<String> forReview = new TreeSet<>();
+
+    /** For each of the design's "sometimes" conditions, whether it has ever held. */
     private final TreeMap<String, Boolean> conditions = new TreeMap<>();
+
     private long steps;
 
     /** How often an operation completed, failed or was rejected. */
@@ -81,7 +88,10 @@ public final class Coverage implements Observer, Serializable {
     public void stepped(Machine before, Op op, Result result) {
         steps++;
         Counts counts = counts(Ops.kindOf(op).name());
-        if (!(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds())) {
+        // Finding the activities in progress scans the state, which would slow down a large machine.
+        boolean countsRaces =
+                !(result instanceof Result.Rejected) && !(op instanceof Bulk) && !ModelSize.isLarge(before.bounds());
+        if (countsRaces) {
             races.count(before, Ops.kindOf(op));
         }
         if (result instanceof Result.Rejected r) {

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Races that the specification rules out, with reasons. The searches check these claims. */
+/**
+ * Lists the combinations of an operation and an {@link InFlight} activity that the specification rules out, each with
+ * its reason. {@link RaceCoverage} does not report these as gaps, and does report one that occurs after all.
+ */
 public final class ImpossibleRaces {
     private ImpossibleRaces() {}
 

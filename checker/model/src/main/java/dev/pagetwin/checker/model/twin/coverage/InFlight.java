@@ -22,20 +22,23 @@ public record InFlight(String name, Predicate<Machine> test) {
     /** All activities: calls, then folio locks, then the rest. */
     public static final List<InFlight> ALL = all();
 
+    /** The index in {@link #ALL} of the first folio lock. */
     private static final int FIRST_LOCK = Call.class.getPermittedSubclasses().length;
+
+    /** The index in {@link #ALL} after the last folio lock. {@code FolioLock.NONE} has no entry. */
     private static final int FIRST_OTHER = FIRST_LOCK + FolioLock.values().length - 1;
 
     /**
-     * One bit for each of {@link #ALL} that is in progress. Most states have no call or no lock, which saves most
-     * tests.
+     * A bit mask of the activities in progress, by index in {@link #ALL}. Most states have no call or no locked folio,
+     * and then all tests of that group are skipped.
      */
     static long activeIn(Machine m) {
         boolean anyCall = m.mms().any(mm -> mm.call() != null);
         boolean anyLock = m.folios().any(Folio::locked);
         long active = 0;
         for (int i = anyCall ? 0 : FIRST_LOCK; i < ALL.size(); i++) {
-            if ((anyLock || i < FIRST_LOCK || i >= FIRST_OTHER)
-                    && ALL.get(i).test.test(m)) {
+            boolean isLock = i >= FIRST_LOCK && i < FIRST_OTHER;
+            if ((anyLock || !isLock) && ALL.get(i).test.test(m)) {
                 active |= 1L << i;
             }
         }

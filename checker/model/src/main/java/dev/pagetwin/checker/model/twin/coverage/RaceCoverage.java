@@ -19,6 +19,7 @@ public final class RaceCoverage implements Serializable {
             .boxed()
             .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
 
+    /** The counts, with a row for each of {@link InFlight#ALL} and a column for each of {@link Ops#KINDS}. */
     private final long[][] taken = new long[InFlight.ALL.size()][Ops.KINDS.size()];
 
     /** A race between an operation and an in-progress activity. */
@@ -29,8 +30,10 @@ public final class RaceCoverage implements Serializable {
         }
     }
 
+    /** Counts a step once for each activity that was in progress before it. */
     void count(Machine before, OpKind kind) {
         int column = COLUMNS.getOrDefault(kind, 0);
+        // Visit each set bit, lowest first.
         for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
             taken[Long.numberOfTrailingZeros(active)][column]++;
         }
@@ -73,9 +76,15 @@ public final class RaceCoverage implements Serializable {
 
     /** The number of distinct races covered. */
     public int reached() {
-        int[] n = {0};
-        forEach((race, count) -> n[0] += count > 0 ? 1 : 0);
-        return n[0];
+        int covered = 0;
+        for (long[] row : taken) {
+            for (long count : row) {
+                if (count > 0) {
+                    covered++;
+                }
+            }
+        }
+        return covered;
     }
 
     /** The number of races that are not known to be impossible. */

@@ -25,21 +25,33 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Continues a run past its first divergence to find the user-visible effect, such as lost data or tags.
+ * Continues a run past its first divergence, to find the effect that a user would see, such as lost data or tags. A
+ * divergence may be only a wrong flag, and a report is more useful if it says what that leads to.
  *
- * <p>After each step the specification adopts the implementation's state and keeps only its record of the values that
- * user space stored. That record depends only on user-space calls, so it stays valid while their results match the
- * specification's. A mismatch that invalidates it ends the run without a conclusion.
+ * <p>From the divergence on, the two sides are no longer compared. Instead, after each step:
+ *
+ * <ol>
+ *   <li>The specification takes over the implementation's state. It keeps only its own <em>record of stores</em>: the
+ *       data and tags that user space has stored, and so expects to read.
+ *   <li>{@link HarmFinder} checks that state against the record and the invariants.
+ * </ol>
+ *
+ * <p>The record depends only on the calls of user space, so it stays valid while their results match the
+ * specification's. After a mismatch that invalidates it, the run is <em>inconclusive</em>, and the methods return null.
  */
 public final class ImpactRun {
     /** User-space calls that never change stored values, even if they succeed when they should fail. */
-    private static final Set<String> QUIET = Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
+    private static final Set<String> CALLS_THAT_STORE_NOTHING = Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
 
+    /** The text of the result that asks for a retry. */
     private static final String AGAIN = "failed EAGAIN";
 
     private final Implementation impl;
     private final Stores stores;
+
+    /** The implementation's current state, with the specification's record of stores. */
     private Machine machine;
+
     private @Nullable Harm harm;
 
     private ImpactRun(Implementation impl, Stores stores, Machine machine, @Nullable Harm harm) {
@@ -54,13 +66,14 @@ public final class ImpactRun {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
         Stores stores = new Stores();
-        ImpactRun after = null;
+        ImpactRun impact = null;
         for (Op op : ops) {
-            if (after != null) {
-                if (after.harm != null) {
-                    return after;
+            if (impact != null) {
+                // The run has diverged in an earlier step.
+                if (impact.harm != null) {
+                    return impact;
                 }
-                if (after.step(op) == null) {
+                if (impact.step(op) == null) {
                     return null;
                 }
                 continue;
@@ -70,13 +83,16 @@ public final class ImpactRun {
             stores.add(op, twin.result());
             Divergence divergence = run.divergence();
             if (divergence != null) {
-                after = divergence.failure() == FailureClass.CRASH ? null : of(twin, stores, op, before, divergence);
-                if (after == null) {
+                if (divergence.failure() == FailureClass.CRASH) {
+                    return null;
+                }
+                impact = atDivergence(twin, stores, op, before, divergence);
+                if (impact == null) {
                     return null;
                 }
             }
         }
-        return after;
+        return impact;
     }
 
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
@@ -84,7 +100,8 @@ public final class ImpactRun {
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
     }
 
-    private static @Nullable ImpactRun of(Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
+    /** Takes over from a twin whose last step, {@code op}, has diverged. */
+    private static @Nullable ImpactRun atDivergence(Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.PROGRESS) {
             return new ImpactRun(
                     twin.implementation(),
@@ -92,7 +109,7 @@ public final class ImpactRun {
                     twin.machine(),
                     HarmFinder.stalled(divergence.broken().get(0)));
         }
-        return entered(
+        return afterStep(
                 twin.implementation(),
                 stores,
                 op,
@@ -101,31 +118,36 @@ public final class ImpactRun {
                 divergence.implResult(twin.result().text()));
     }
 
-    private static @Nullable ImpactRun entered(
+    /**
+     * Looks for harm in the step that the implementation has just run. Returns the run in its new state, or null if it
+     * has become inconclusive.
+     *
+     * @param spec the specification's outcome of the step
+     * @param answer the text of the implementation's result
+     */
+    private static @Nullable ImpactRun afterStep(
             Implementation impl, Stores stores, Op op, Machine before, Outcome spec, String answer) {
-        boolean asked = Ops.kindOf(op).actor() != Actor.KERNEL;
-        if (asked
-                && spec.result() instanceof Result.Value
-                && !answer.equals(spec.result().text())) {
+        boolean returnsValueToUser = Ops.kindOf(op).actor() != Actor.KERNEL && spec.result() instanceof Result.Value;
+        if (returnsValueToUser && !answer.equals(spec.result().text())) {
             return new ImpactRun(
                     impl,
                     stores,
                     before,
                     HarmFinder.wrongResult(Ops.kindOf(op).name(), spec.result().text(), answer));
         }
-        boolean held = isBusy(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
-        if (held) {
+        boolean ignoredExtraReference = hasExtraReference(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
+        if (ignoredExtraReference) {
             return new ImpactRun(
                     impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
         }
-        Machine stored = stored(op, before, spec, answer);
-        if (stored == null) {
+        Machine validRecord = findValidRecord(op, before, spec, answer);
+        if (validRecord == null) {
             return null;
         }
         try {
-            Machine now = impl.machine(stored);
+            Machine now = impl.machine(validRecord);
             return new ImpactRun(
-                    impl, stores, now, HarmFinder.findHarm(before, impl.events(), now, impl.accounting(stored), stores));
+                    impl, stores, now, HarmFinder.findHarm(before, impl.events(), now, impl.accounting(validRecord), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -138,9 +160,9 @@ public final class ImpactRun {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
         Stores stores = new Stores();
-        List<Machine> seen = new ArrayList<>();
+        List<Machine> statesBeforeSteps = new ArrayList<>();
         for (Op op : ops) {
-            seen.add(twin.machine());
+            statesBeforeSteps.add(twin.machine());
             run.take(op);
             stores.add(op, twin.result());
         }
@@ -153,15 +175,15 @@ public final class ImpactRun {
         Implementation impl = twin.implementation();
         try {
             Machine now = impl.machine(twin.machine());
-            // Retrying from an earlier state is a livelock.
-            if (answer.equals(AGAIN)
-                    && !expected.equals(AGAIN)
-                    && seen.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
+            // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
+            boolean retriesWrongly = answer.equals(AGAIN) && !expected.equals(AGAIN);
+            if (retriesWrongly && statesBeforeSteps.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
-            boolean sameResult =
-                    answer.equals(expected) || (ValueText.result(answer) instanceof Result.Failed && twin.result() instanceof Result.Failed);
-            return HarmFinder.findRisk(seen.get(seen.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
+            boolean bothFailed =
+                    ValueText.result(answer) instanceof Result.Failed && twin.result() instanceof Result.Failed;
+            boolean sameResult = answer.equals(expected) || bothFailed;
+            return HarmFinder.findRisk(statesBeforeSteps.get(statesBeforeSteps.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -170,26 +192,30 @@ public final class ImpactRun {
     }
 
     /** Whether the operation simulates an extra page reference held outside the model. */
-    private static boolean isBusy(Op op) {
+    private static boolean hasExtraReference(Op op) {
         return Ops.kindOf(op).args().stream()
                 .anyMatch(arg -> arg.name().equals("busy") && Boolean.TRUE.equals(arg.of(op)));
     }
 
-    /** The state with the current record of user-space stores; null if neither has it. */
-    private static @Nullable Machine stored(Op op, Machine before, Outcome spec, String answer) {
+    /**
+     * Finds a state whose record of stores is valid after the step. If both sides have returned the same, that is the
+     * specification's new state. Otherwise it is the state before the step, provided that the step cannot have changed
+     * what is stored. Returns null if neither is valid.
+     */
+    private static @Nullable Machine findValidRecord(Op op, Machine before, Outcome spec, String answer) {
         if (answer.equals(spec.result().text())) {
             return spec.machine();
         }
         Result result = ValueText.result(answer);
         boolean refused = result instanceof Result.Failed || result instanceof Result.Rejected;
-        boolean quiet = refused
+        boolean storesNothing = refused
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
-                || QUIET.contains(Ops.kindOf(op).path());
-        return quiet && !before.mms().any(mm -> moves(mm.call())) ? before : null;
+                || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
+        return storesNothing && !before.mms().any(mm -> movesContent(mm.call())) ? before : null;
     }
 
     /** Whether the call changes which values are stored at which addresses. */
-    private static boolean moves(@Nullable Call call) {
+    private static boolean movesContent(@Nullable Call call) {
         return call instanceof Call.Zapping
                 || call instanceof Call.Forking
                 || call instanceof Call.Moving
@@ -219,7 +245,7 @@ public final class ImpactRun {
             Outcome spec = op.apply(machine);
             Result answer = impl.run(op);
             stores.add(op, spec.result());
-            ImpactRun next = entered(impl, stores, op, machine, spec, answer.text());
+            ImpactRun next = afterStep(impl, stores, op, machine, spec, answer.text());
             if (next != null) {
                 machine = next.machine;
                 harm = next.harm;

@@ -20,8 +20,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * The stores that the processes of a run have made themselves. A page also gets its content from fork, mremap, a
- * device, a debugger or another mapper, and a report must not then say that the process stored it there.
+ * Remembers the data and tags that each process of a run has stored itself. A report uses this to choose its words. It
+ * may say "the tags that A stored at v0" only if A really did: a page can also get its content from fork, mremap, a
+ * device, a debugger or another process that maps it.
  */
 public final class Stores {
     /** What a store writes. */
@@ -30,13 +31,17 @@ public final class Stores {
         TAGS
     }
 
-    /** A racing store writes the value that is already there. */
+    /** The value of a store by a racing CPU. Such a store writes whatever is already there, so it matches any value. */
     private static final int SAME_VALUE = -1;
 
+    /** A store of one value to a range of pages. */
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
-        /** A stored tag 0 does not count, since each granule that was never tagged has it too. */
+        /** Whether this wrote the value. A stored tag 0 does not count, since untagged memory has it too. */
         boolean wrote(int expected) {
-            return value == SAME_VALUE || value == expected && (kind == Kind.DATA || value != 0);
+            if (value == SAME_VALUE) {
+                return true;
+            }
+            return value == expected && (kind == Kind.DATA || value != 0);
         }
 
         boolean covers(MmId process, Va va) {

@@ -52,8 +52,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The abstraction function: maps the implementation's state to a specification {@link Machine}. It is the only place
- * where the strict comparison tolerates a difference; {@code Refinement} adds a design's freedom. The complete list:
+ * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
+ * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
+ *
+ * <p>Some differences cannot be seen by any program. To tolerate one, this class copies the value from the
+ * specification's state, which the methods take as {@code spec}. This is the only place where the strict comparison
+ * tolerates anything; {@code Refinement} adds the choices that a design may make. The complete list of tolerances:
  *
  * <ul>
  *   <li>The tags of a page without PG_mte_tagged read as zero: no PTE exposes them.
@@ -72,16 +76,28 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *       the folio may have been recorded for the block.
  *   <li>Ghost state (the values that user space last stored) is copied from the specification.
  * </ul>
+ *
+ * <p>Building a {@code Machine} is slow, so {@link #matchesExactly} first compares the two sides in place.
  */
 public final class Abstraction {
+    /** The kinds of migration entry, in the order of their reserved swap types. */
     private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
+
+    /** One shared result for each {@link Rejection}, by ordinal. */
     private static final Result.Rejected[] REJECTED = rejected();
 
     private final Bounds bounds;
     private final KernelView view;
+
+    /** A scratch buffer for the tags of one page, with one tag in each byte. */
     private final byte[] tags;
+
+    /** A scratch buffer for the tags of one page, with two tags in each byte. */
     private final byte[] packed;
+
     private final EqualTags equalTags;
+
+    /** The object that {@link #hiddenState} fills and returns each time. */
     private @MonotonicNonNull HiddenState lastHiddenState;
 
     public Abstraction(KernelView view, Bounds bounds) {
@@ -97,18 +113,18 @@ public final class Abstraction {
      *
      * @throws IllegalArgumentException if it is none of {@link ResultCode}'s
      */
-    public static Result result(long outcome) {
-        if (ResultCode.isRejected(outcome)) {
-            return REJECTED[ResultCode.rejection(outcome).ordinal()];
+    public static Result result(long resultCode) {
+        if (ResultCode.isRejected(resultCode)) {
+            return REJECTED[ResultCode.rejection(resultCode).ordinal()];
         }
-        if (ResultCode.isFailed(outcome)) {
-            return new Result.Failed(ResultCode.errno(outcome));
+        if (ResultCode.isFailed(resultCode)) {
+            return new Result.Failed(ResultCode.errno(resultCode));
         }
-        if (ResultCode.isValue(outcome)) {
-            return new Result.Value(ResultCode.value(outcome));
+        if (ResultCode.isValue(resultCode)) {
+            return new Result.Value(ResultCode.value(resultCode));
         }
-        if (outcome != ResultCode.OK) {
-            throw new IllegalArgumentException("the step has returned " + outcome + ", which is no ResultCode");
+        if (resultCode != ResultCode.OK) {
+            throw new IllegalArgumentException("the step has returned " + resultCode + ", which is no ResultCode");
         }
         return Result.OK;
     }
@@ -137,7 +153,7 @@ public final class Abstraction {
         return new Pfn(bounds.pages());
     }
 
-    /** The final state of the contpte block around a written PTE; null if the mm is gone. */
+    /** The current state of the contpte block around a PTE that the step has written; null if the mm is gone. */
     HardwareEvent.@Nullable BlockAfterStep block(HardwareEvent.PteWritten written) {
         int size = bounds.contPtes();
         int mm = written.mm().index();
@@ -151,19 +167,18 @@ public final class Abstraction {
             HardwareEvent.Translation translation = va < bounds.vas() ? translation(bounds, view.rawPte(mm, va)) : null;
             entries.add(translation);
             if (translation != null) {
-                folios.add(
-                        translation.page().equals(zeroPage(bounds))
-                                ? translation.page()
-                                : Pfn.of(view.head(translation.page().index())));
+                Pfn page = translation.page();
+                folios.add(page.equals(zeroPage(bounds)) ? page : Pfn.of(view.head(page.index())));
             }
         }
         return new HardwareEvent.BlockAfterStep(
                 written.mm(), Va.of(first), Collections.unmodifiableList(entries), folios);
     }
 
-    /** Appends all that {@link #block} reads for a PTE at the address {@code written}. */
+    /** Appends to a cache key everything that {@link #block} reads for the PTE at the address {@code written}. */
     void appendBlock(int mm, int written, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);
+        // Round down to the start of the block, whose size is a power of two.
         int first = written & -bounds.contPtes();
         int end = Math.min(first + bounds.contPtes(), bounds.vas());
         for (int va = first; view.alive(mm) && va < end; va++) {
@@ -186,15 +201,15 @@ public final class Abstraction {
     }
 
     /** Whether the return code is this rejection. */
-    public static boolean isRejected(long outcome, Rejection reason) {
-        return ResultCode.isRejected(outcome) && ResultCode.rejection(outcome) == reason;
+    public static boolean isRejected(long resultCode, Rejection reason) {
+        return ResultCode.isRejected(resultCode) && ResultCode.rejection(resultCode) == reason;
     }
 
     private static Result.Rejected[] rejected() {
         return Arrays.stream(Rejection.values()).map(Result.Rejected::new).toArray(Result.Rejected[]::new);
     }
 
-    /** The implementation state that is not compared. */
+    /** Reads the implementation state that the specification does not model. Each call overwrites the last result. */
     public HiddenState hiddenState() {
         if (lastHiddenState == null) {
             lastHiddenState = new HiddenState(bounds.pages(), bounds.slots(), bounds.granules());
@@ -207,18 +222,21 @@ public final class Abstraction {
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            boolean kept = view.expectedTags(-1, -1, slot, tags);
+            boolean kept = view.expectedTags(/* mm= */ -1, /* va= */ -1, slot, tags);
             hiddenState.setSlot(slot, kept, tags, view.slotData(slot));
         }
         return hiddenState;
     }
 
-    /** The implementation's state, with the specification's ghost state. */
+    /** The implementation's state, with all tolerances applied and with the specification's ghost state. */
     public Machine machine(Machine spec) {
         return machine(spec, id -> page(id, spec));
     }
 
-    /** The same with the tags that each page really has, however early or late. */
+    /**
+     * Like {@link #machine(Machine)}, but each page has the tags that it really has. The tolerances for tags that are
+     * restored early or late do not apply.
+     */
     public Machine machineWithActualTags(Machine spec) {
         return machine(spec, id -> content(id.index()));
     }
@@ -251,13 +269,14 @@ public final class Abstraction {
                 List.copyOf(leakedTags));
     }
 
+    /** Describes each set of saved tags that the design keeps although nothing needs it. */
     public List<String> leakedTags() {
         List<String> leakedTags = new ArrayList<>();
         view.leakedTags(leakedTags::add);
         return leakedTags;
     }
 
-    // ---- comparison by component
+    // ---- the fast comparison, which builds no Machine
 
     /**
      * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #accounting} match
@@ -277,7 +296,10 @@ public final class Abstraction {
         return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(counted);
     }
 
-    /** A block that holds data and tags at once counts as leaked, and may do so for only a few steps. */
+    /**
+     * Compares only the state of dynamic tag storage. Leaks are checked too, because a block that holds data and tags
+     * at once is reported as a leak, and may be gone again before the next full comparison.
+     */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts counted) {
         for (Pfn id : spec.bounds().pfns()) {
             if (spec.page(id).reserved() != view.reserved(id.index())) {
@@ -289,39 +311,41 @@ public final class Abstraction {
 
     /** The specification's state with the tags that each allocated page really has. */
     public Machine withActualTags(Machine spec) {
-        Machine out = spec;
+        Machine updated = spec;
         for (Pfn head : spec.folios().keys()) {
             int pages = spec.folios().at(head).pages();
             for (int i = 0; i < pages; i++) {
                 Pfn id = head.plus(i);
                 if (!agreesOnFrame(id, spec)) {
-                    out = out.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+                    updated = updated.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
                 }
             }
         }
-        return out;
+        return updated;
     }
 
     /** Compares PTE by PTE, to avoid building an {@link Mm}. */
     private boolean agreesOnMm(MmId id, Machine spec) {
         int mm = id.index();
-        Mm twin = spec.mms().get(id);
-        if (twin == null || !view.alive(mm)) {
-            return twin == null && !view.alive(mm);
+        Mm specified = spec.mms().get(id);
+        if (specified == null || !view.alive(mm)) {
+            return specified == null && !view.alive(mm);
         }
         for (int i = 0; i < spec.bounds().vas(); i++) {
             Va va = Va.of(i);
-            int at = va.index();
-            Pte pte = twin.ptes().get(va);
-            Pte actual = pte(mm, at);
-            if (!Objects.equals(actual, pte) && !Objects.equals(narrowed(id, actual, pte, spec), pte)
-                    || !Objects.equals(vma(mm, at), twin.vmas().get(va))
-                    || !Objects.equals(pin(mm, at), twin.pins().get(va))
-                    || !Objects.equals(leaf(mm, at, spec), twin.leaves().get(va))) {
+            int vaIndex = va.index();
+            Pte expected = specified.ptes().get(va);
+            Pte actual = pte(mm, vaIndex);
+            boolean pteAgrees =
+                    Objects.equals(actual, expected) || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
+            if (!pteAgrees
+                    || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
+                    || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
+                    || !Objects.equals(leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
                 return false;
             }
         }
-        return Objects.equals(call(mm), twin.call());
+        return Objects.equals(call(mm), specified.call());
     }
 
     private boolean agreesOnFile(Machine spec) {
@@ -340,17 +364,20 @@ public final class Abstraction {
         if (!Objects.equals(folio, spec.folios().get(id))) {
             return false;
         }
-        Page twin = spec.page(id);
+        Page specified = spec.page(id);
         TagState state = view.tagState(pfn);
-        boolean matches = twin.data() == (view.free(pfn) ? 0 : view.data(pfn))
-                && twin.tagState() == state
-                && twin.exclusive() == view.anonExclusive(pfn)
-                && twin.reserved() == view.reserved(pfn);
-        if (!matches || state != TagState.TAGGED) {
-            return matches && twin.tags().isZero();
+        boolean matches = specified.data() == (view.free(pfn) ? 0 : view.data(pfn))
+                && specified.tagState() == state
+                && specified.exclusive() == view.anonExclusive(pfn)
+                && specified.reserved() == view.reserved(pfn);
+        if (!matches) {
+            return false;
+        }
+        if (state != TagState.TAGGED) {
+            return specified.tags().isZero();
         }
         view.packedTags(pfn, packed);
-        return equalTags.areEqual(pfn, twin.tags(), packed);
+        return equalTags.areEqual(pfn, specified.tags(), packed);
     }
 
     private boolean agreesOnSlots(Machine spec) {
@@ -380,12 +407,15 @@ public final class Abstraction {
         return agreesOnBlocks(counted);
     }
 
+    /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
     private boolean agreesOnBlocks(ReferenceCounts counted) {
         for (Pfn page : counted.managed()) {
             boolean begins = counted.beginsBlock(page);
             int frame = page.index();
-            if (begins != (view.blockAround(frame) == frame)
-                    || (begins && counted.storageUsers(page.index()) != view.blockUsers(frame))) {
+            if (begins != (view.blockAround(frame) == frame)) {
+                return false;
+            }
+            if (begins && counted.storageUsers(frame) != view.blockUsers(frame)) {
                 return false;
             }
         }
@@ -396,18 +426,16 @@ public final class Abstraction {
 
     private Mm mm(MmId id, Machine spec) {
         int mm = id.index();
-        Mm twin = spec.mms().get(id);
+        Mm specified = spec.mms().get(id);
         List<Va> vas = spec.bounds().vaIds();
+        Function<Va, @Nullable Pte> pteAt = va -> {
+            Pte expected = specified == null ? null : specified.ptes().get(va);
+            return tolerateContpteBits(id, pte(mm, va.index()), expected, spec);
+        };
         return new Mm(
                 IdMap.of(vas, va -> vma(mm, va.index())),
-                IdMap.of(
-                        vas,
-                        va -> narrowed(
-                                id,
-                                pte(mm, va.index()),
-                                twin == null ? null : twin.ptes().get(va),
-                                spec)),
-                twin == null ? IdMap.empty(vas) : twin.ghost(),
+                IdMap.of(vas, pteAt::apply),
+                specified == null ? IdMap.empty(vas) : specified.ghost(),
                 call(mm),
                 IdMap.of(vas, va -> pin(mm, va.index())),
                 IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
@@ -418,6 +446,7 @@ public final class Abstraction {
         return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
     }
 
+    /** The PMD mapping at an address, or null. */
     private @Nullable Leaf leaf(int mm, int va, Machine spec) {
         return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
     }
@@ -468,33 +497,39 @@ public final class Abstraction {
         return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
     }
 
-    /** The PTE with the contpte tolerances for the dirty and young bits applied. */
-    private @Nullable Pte narrowed(MmId mm, @Nullable Pte pte, @Nullable Pte twin, Machine spec) {
-        if (pte instanceof Pte.Present marked && twin instanceof Pte.Present exact && !pte.equals(twin)) {
-            Pte.Present entry = exact.age() == AccessFlag.UNKNOWN ? marked.withAge(AccessFlag.UNKNOWN) : marked;
-            boolean wide = view.folds()
-                    && entry.withAge(exact.age()).equals(exact.withDirty(true))
+    /**
+     * Applies the two contpte tolerances to the implementation's PTE: an access flag that the specification leaves
+     * unknown is ignored, and so is a dirty bit that has spread from another PTE of the same folio.
+     *
+     * @param specified the specification's PTE at the same address
+     */
+    private @Nullable Pte tolerateContpteBits(MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
+        if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
+            Pte.Present entry = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
+            boolean dirtyBitHasSpread = view.folds()
+                    && entry.withAge(expected.age()).equals(expected.withDirty(true))
                     && spec.anyPteDirty(mm, entry.page());
-            return wide ? entry.withDirty(exact.dirty()) : entry;
+            return dirtyBitHasSpread ? entry.withDirty(expected.dirty()) : entry;
         }
         return pte;
     }
 
     /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
     public Machine adopted(Machine spec) {
-        Machine out = spec;
+        Machine updated = spec;
         for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
-            Mm twin = spec.mms().get(MmId.of(mm));
-            for (int va = 0; twin != null && va < bounds.vas(); va++) {
-                Pte.Present exact = twin.present(Va.of(va));
-                if (exact != null && !exact.dirty() && view.pteDirty(mm, va)) {
-                    out = out.withPte(MmId.of(mm), Va.of(va), exact.withDirty(true));
+            Mm specified = spec.mms().get(MmId.of(mm));
+            for (int va = 0; specified != null && va < bounds.vas(); va++) {
+                Pte.Present expected = specified.present(Va.of(va));
+                if (expected != null && !expected.dirty() && view.pteDirty(mm, va)) {
+                    updated = updated.withPte(MmId.of(mm), Va.of(va), expected.withDirty(true));
                 }
             }
         }
-        return out;
+        return updated;
     }
 
+    /** The system call or page fault that the process is in the middle of, or null. */
     private @Nullable Call call(int mm) {
         Calls calls = view.calls();
         Va va = Va.of(calls.va(mm));
@@ -525,6 +560,9 @@ public final class Abstraction {
         };
     }
 
+    // ---- pages and folios
+
+    /** The implementation uses a negative number for "no page". */
     private @Nullable Pfn pfn(int pfn) {
         return pfn < 0 ? null : Pfn.of(pfn);
     }
@@ -547,18 +585,25 @@ public final class Abstraction {
                 view.ksm(pfn));
     }
 
+    /**
+     * The content of a page. Tags that are restored before it is mapped, or only when its PTE is set, are tolerated.
+     */
     private Page page(Pfn id, Machine spec) {
         int pfn = id.index();
         Page page = content(pfn);
-        Page twin = spec.page(id);
-        boolean hidden =
-                page.tagged() && !twin.tagged() && view.mapcount(pfn) == 0 && !spec.free(id) && isAhead(id, page, spec);
-        boolean later = !page.tagged() && twin.tagged() && spec.installs(id);
-        return hidden || later ? twin.withData(page.data()) : page;
+        Page specified = spec.page(id);
+        boolean hasTagsEarly =
+                page.tagged() && !specified.tagged() && view.mapcount(pfn) == 0 && !spec.free(id) && mayHaveTagsEarly(id, page, spec);
+        boolean getsTagsLate = !page.tagged() && specified.tagged() && spec.installs(id);
+        return hasTagsEarly || getsTagsLate ? specified.withData(page.data()) : page;
     }
 
-    private boolean isAhead(Pfn id, Page page, Machine spec) {
-        SlotId slot = spec.slotOf(partner(id, spec));
+    /**
+     * Whether an unmapped page may have tags that the specification has not restored yet. In the swap cache, they must
+     * be the saved tags of its slot. Outside it, only a swap-in that is about to drop the page may still hold it.
+     */
+    private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
+        SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
             return spec.mms()
                     .any(mm -> mm.call() instanceof Call.SwappingIn s && !s.bypass() && Objects.equals(id, s.page()));
@@ -567,7 +612,7 @@ public final class Abstraction {
     }
 
     /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
-    private static Pfn partner(Pfn id, Machine spec) {
+    private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
             return spec.migrationTarget(id);
         }
@@ -577,6 +622,7 @@ public final class Abstraction {
         return source == null ? id : source.plus(id.index() - head.index());
     }
 
+    /** The content of a page as it really is, except that a free page's data and an untagged page's tags read as 0. */
     private Page content(int pfn) {
         int data = view.free(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
@@ -588,6 +634,8 @@ public final class Abstraction {
         view.tags(pfn, packed, tags);
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
+
+    // ---- swap slots
 
     /** The implementation's swap slots. They are the specification's own object if none differs. */
     private IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
@@ -616,9 +664,13 @@ public final class Abstraction {
         }));
     }
 
-    /** The implementation's slots whose state, data or saved tags are not the specification's. */
+    /**
+     * The implementation's slots whose state, data or saved tags are not the specification's. A design may key saved
+     * tags by slot, by address or by file offset, so they are looked up through each user of a slot.
+     */
     private Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
+        // The slots that swap PTEs refer to.
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
@@ -627,18 +679,20 @@ public final class Abstraction {
                 }
             }
         }
+        // The slots that the shmem file refers to.
         for (int offset = 0; offset < bounds.offsets(); offset++) {
             int slot = view.fileSlot(offset);
             if (isInUse(slot)) {
                 compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
             }
         }
+        // The state of every slot. One that is not in use must be empty.
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
-            Slot twin = spec.slot(id);
+            Slot specified = spec.slot(id);
             boolean inUse = state == SlotState.IN_USE;
-            if (state != twin.state()
-                    || !inUse && (twin.data() != 0 || spec.tagStore().saved().has(id))) {
+            if (state != specified.state()
+                    || !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id))) {
                 Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
             }
@@ -650,7 +704,12 @@ public final class Abstraction {
         return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
     }
 
-    /** Each user of a slot may get other tags from a swap-in. The first mismatch stands for the slot. */
+    /**
+     * Adds a slot to {@code differing} if a swap-in by one of its users would give other content than specified. Each
+     * user may get other tags, and only the first mismatch is kept.
+     *
+     * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
+     */
     private void compareSavedContent(
             boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         Page specified = ReportedMachine.content(spec, id);
@@ -665,6 +724,7 @@ public final class Abstraction {
         int cached = view.cachedAt(slot.index());
         Page data = specified.withData(cached < 0 ? view.slotData(slot.index()) : 0);
         if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
+            // The page in the swap cache holds the tags, so saved ones are optional.
             return data;
         }
         if (hasTags && specified.tagged() && specified.tags().are(tags)) {
@@ -687,6 +747,7 @@ public final class Abstraction {
         return words;
     }
 
+    /** Whether the PTE has {@code PTE_CONT}. */
     public boolean isFolded(MmId mm, Va va) {
         return view.alive(mm.index()) && PteCodec.isCont(view.rawPte(mm.index(), va.index()));
     }

@@ -10,12 +10,16 @@ import java.util.List;
  * The dirty cache lines of dynamic tag storage, derived from the writes and cache maintenance of a kernel.
  * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache need
  * never evict, so a written line stays dirty until software cleans it.
+ *
+ * <p>With <em>dynamic tag storage</em>, the memory that holds tags is divided into blocks, and a block that no tagged
+ * page needs may hold ordinary data. Before a block changes its use, the lines of the old use must be cleaned, or a
+ * later eviction overwrites the new content.
  */
 final class DirtyLines {
-    /** Set at the first frame of a block. */
+    /** The flag for a block with dirty data lines. It is kept at the block's first frame. */
     private static final byte DATA = 1;
 
-    /** Set at a data page. */
+    /** The flag for a page whose tags are in dirty lines. It is kept at that page. */
     private static final byte TAGS = 2;
 
     private final List<TagRegion> regions;
@@ -70,6 +74,7 @@ final class DirtyLines {
             if (offset < 0 || offset >= region.tagPages()) {
                 continue;
             }
+            // Each frame of tag storage holds the tags of ratio() pages.
             int first = region.memStart() + offset * region.ratio();
             for (int pfn = first; pfn < first + region.span() && region.holds(pfn); pfn++) {
                 if ((dirty[pfn] & TAGS) != 0) {

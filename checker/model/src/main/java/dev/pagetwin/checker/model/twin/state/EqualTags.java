@@ -6,8 +6,9 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compares a frame's packed tags with the specification's. Most steps change neither, and unpacking a real page costs
- * more than a step.
+ * Compares the packed tags of an implementation's page frame with the specification's tags. Unpacking the tags of a
+ * real page costs more than a step, and most steps change neither side. So the last pair that was found equal is
+ * remembered for each frame.
  */
 final class EqualTags {
     private final byte[] unpacked;
@@ -29,6 +30,7 @@ final class EqualTags {
         }
         NibbleTags.unpack(packed, unpacked);
         boolean equal = tags.are(unpacked);
+        // A few bytes are cheaper to unpack again than to remember.
         if (equal && packed.length > Long.BYTES) {
             specified[frame] = tags;
             packedCopies[frame] = packed.clone();

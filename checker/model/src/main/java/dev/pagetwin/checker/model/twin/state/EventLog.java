@@ -20,10 +20,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * The hardware events of one step, as numbers. Many steps have the same log, so an exhaustive search decodes and judges
- * it once.
+ * Records the hardware events of one step, such as PTE writes, TLB flushes and tag writes. The kernel reports them
+ * through {@link HardwareListener}, and the monitors (the rules about such events) judge them after the step.
+ *
+ * <p>For speed, an event is stored as five numbers: its type and four arguments. Only {@link #decode()} turns these
+ * into {@link HardwareEvent} objects. Many steps have the same numbers, so an exhaustive search uses them as a cache
+ * key, and decodes and judges each distinct log once.
  */
 public final class EventLog implements HardwareListener {
+    /** The types of event. The listener method of the same name shows the arguments of each. Booleans are 0 or 1. */
     private enum EventType {
         ALLOCATED,
         TAGS_WRITTEN,
@@ -41,6 +46,11 @@ public final class EventLog implements HardwareListener {
     /** An event is its type and four arguments. */
     private static final int EVENT_WORDS = 5;
 
+    // The parts of maxEventsOfStep.
+    private static final int BASE_EVENT_LIMIT = 1_000_000;
+    private static final int EVENTS_PER_PAGE_OR_PTE = 100;
+
+    /** All CPUs and devices that can cache a translation. */
     private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
 
     private final Bounds bounds;
@@ -48,21 +58,26 @@ public final class EventLog implements HardwareListener {
     private final DirtyLines dirtyLines;
     private final LongArrayList log = new LongArrayList();
 
-    /** What another CPU did. These events differ for each moment of a race, while the log seldom does. */
+    /**
+     * What another CPU did during the step. These events are kept apart from {@link #log}, because they differ for each
+     * moment of a race and would spoil the cache key.
+     */
     private final List<HardwareEvent> raceEvents = new ArrayList<>();
 
-    /** A step with more events is in an endless loop, which would else fill the heap. */
+    /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
     private final long maxEventsOfStep;
 
     private long eventsOfStep;
 
+    /** Is told when hardware updates a PTE for another CPU. */
     public StepListener stepListener = StepListener.NONE;
 
     public EventLog(Bounds bounds, Geometry geometry, Abstraction abstraction) {
         this.bounds = bounds;
         this.abstraction = abstraction;
         this.dirtyLines = new DirtyLines(geometry);
-        this.maxEventsOfStep = 1_000_000 + 100 * (bounds.pages() + (long) bounds.mms() * bounds.vas());
+        long pagesAndPtes = bounds.pages() + (long) bounds.mms() * bounds.vas();
+        this.maxEventsOfStep = BASE_EVENT_LIMIT + EVENTS_PER_PAGE_OR_PTE * pagesAndPtes;
     }
 
     public void clear() {
@@ -101,8 +116,7 @@ public final class EventLog implements HardwareListener {
             if (abstraction.folds()
                     && event instanceof HardwareEvent.PteWritten written
                     && written.pages() == 1
-                    && blocksSeen.add(
-                            written.mm().index() * bounds.vas() + (written.va().index() & -bounds.contPtes()))) {
+                    && blocksSeen.add(blockNumber(written))) {
                 HardwareEvent block = abstraction.block(written);
                 if (block != null) {
                     blocks.add(block);
@@ -113,7 +127,13 @@ public final class EventLog implements HardwareListener {
         return events;
     }
 
-    /** The hardware update for another CPU's access, or null if there was none. */
+    /** A number that identifies the contpte block of a written PTE among those of all processes. */
+    private int blockNumber(HardwareEvent.PteWritten written) {
+        int firstVa = written.va().index() & -bounds.contPtes();
+        return written.mm().index() * bounds.vas() + firstVa;
+    }
+
+    /** Hardware's update of a young or dirty bit for another CPU's access, or null if there was none. */
     public HardwareEvent.@Nullable Marked mark() {
         return !raceEvents.isEmpty() && raceEvents.get(0) instanceof HardwareEvent.Marked mark ? mark : null;
     }
@@ -125,23 +145,29 @@ public final class EventLog implements HardwareListener {
         List<PteWrite> writes = new ArrayList<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
-                writes.add(new PteWrite(MmId.of((int) log.get(at + 1)), Va.of((int) log.get(at + 2)), log.get(at + 3)));
+                MmId mm = MmId.of((int) log.get(at + 1));
+                Va va = Va.of((int) log.get(at + 2));
+                long oldPte = log.get(at + 3);
+                writes.add(new PteWrite(mm, va, oldPte));
             }
         }
         return writes;
     }
 
-    /** Appends all that {@link #decode()} depends on. */
+    /** Appends to a cache key everything that {@link #decode()} depends on. */
     public void appendTo(LongArrayList key) {
         key.add(log.size());
         key.addAll(log);
         for (int at = 0; abstraction.folds() && at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
-                abstraction.appendBlock((int) log.get(at + 1), (int) log.get(at + 2), key);
+                int mm = (int) log.get(at + 1);
+                int va = (int) log.get(at + 2);
+                abstraction.appendBlock(mm, va, key);
             }
         }
     }
 
+    /** Decodes the event that begins at this index of the log. */
     private HardwareEvent decode(int at) {
         int first = (int) log.get(at + 1);
         int second = (int) log.get(at + 2);
@@ -289,6 +315,7 @@ public final class EventLog implements HardwareListener {
         return dirtyLines;
     }
 
+    /** Saves the dirty cache lines in the kernel's snapshot. They are the only state here that outlasts a step. */
     @Override
     public void save(Snapshot.Writer out) {
         dirtyLines.save(out);

@@ -11,8 +11,13 @@ public final class HiddenState {
     private final int granules;
     private final byte[] tags;
     private final byte[] savedTags;
+
+    /** For each slot, whether it has saved tags. */
     private final boolean[] kept;
+
+    /** For each slot, the data on the swap device. */
     private final int[] data;
+
     private final int[] dirtyLines;
 
     HiddenState(int frames, int slots, int granules) {

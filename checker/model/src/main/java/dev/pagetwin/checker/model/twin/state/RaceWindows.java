@@ -16,7 +16,11 @@ import org.eclipse.collections.api.bag.MutableBag;
 import org.eclipse.collections.api.factory.Bags;
 
 /**
- * Derives from a step's PTE writes where another CPU could race with it. Valid until the implementation changes again.
+ * Lists the races that could matter to the step that has just run, so that a search need not try all others. They
+ * follow from the PTEs that the step has written. A load or store by another CPU matters only if hardware would set the
+ * young or dirty bit for it, and a lockless reader (GUP-fast) only if the PTE is valid.
+ *
+ * <p>An instance reads the current PTEs, so it is valid only until the implementation's state changes again.
  */
 public final class RaceWindows {
     private final Bounds bounds;
@@ -36,6 +40,7 @@ public final class RaceWindows {
         for (EventLog.PteWrite write : writes) {
             MmId mm = write.mm();
             addRaces(mm, write.va(), write.was(), races);
+            // A number that identifies the contpte block among those of all processes.
             int block = mm.index() * bounds.vas() + (write.va().index() & -bounds.contPtes());
             if (block != lastBlock) {
                 lastBlock = block;
@@ -46,9 +51,11 @@ public final class RaceWindows {
         return races;
     }
 
+    /** Adds each kind of access that could matter to a PTE with this value, just before the step's first write. */
     private static void addRaces(MmId mm, Va va, long pte, Set<PteRace> races) {
         for (RacingAccess access : RacingAccess.values()) {
-            if (access == RacingAccess.GUP ? PteCodec.isValid(pte) : OtherCpu.updated(pte, access) != pte) {
+            boolean matters = access == RacingAccess.GUP ? PteCodec.isValid(pte) : changesPte(access, pte);
+            if (matters) {
                 races.add(new PteRace(access, mm, va, /* beforeWrite= */ true, 1));
             }
         }
@@ -60,16 +67,17 @@ public final class RaceWindows {
      */
     public List<PteRace> atEachWrite() {
         List<PteRace> windows = new ArrayList<>();
-        MutableBag<List<Object>> written = Bags.mutable.empty();
+        MutableBag<List<Object>> writesPerPte = Bags.mutable.empty();
         Set<PteRace> readers = new LinkedHashSet<>();
         for (EventLog.PteWrite write : writes) {
             MmId mm = write.mm();
-            int number = written.addOccurrences(List.of(mm, write.va()), 1);
-            Stream.of(RacingAccess.STORE, RacingAccess.LOAD)
-                    .filter(access -> OtherCpu.updated(write.was(), access) != write.was())
-                    .limit(1)
-                    .forEach(access ->
-                            windows.add(new PteRace(access, mm, write.va(), /* beforeWrite= */ true, number)));
+            int nthWrite = writesPerPte.addOccurrences(List.of(mm, write.va()), 1);
+            // A store sets the young bit too, so a load is tried only where a store changes nothing.
+            if (changesPte(RacingAccess.STORE, write.was())) {
+                windows.add(new PteRace(RacingAccess.STORE, mm, write.va(), /* beforeWrite= */ true, nthWrite));
+            } else if (changesPte(RacingAccess.LOAD, write.was())) {
+                windows.add(new PteRace(RacingAccess.LOAD, mm, write.va(), /* beforeWrite= */ true, nthWrite));
+            }
             if (PteCodec.isCont(write.was())) {
                 List<Va> block = PteRace.blockAround(bounds, write.va());
                 readers.add(new PteRace(RacingAccess.GUP, mm, block.get(0), /* beforeWrite= */ false, 1));
@@ -79,5 +87,10 @@ public final class RaceWindows {
         }
         windows.addAll(readers);
         return windows;
+    }
+
+    /** Whether hardware would set the young or dirty bit of the PTE for this access. */
+    private static boolean changesPte(RacingAccess access, long pte) {
+        return OtherCpu.updated(pte, access) != pte;
     }
 }

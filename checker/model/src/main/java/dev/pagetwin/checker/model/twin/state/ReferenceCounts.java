@@ -20,8 +20,12 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Computes the reference counts of {@link Accounting#of} in one pass instead of one per counter. {@code
- * FastComparisonTest} checks that the two agree.
+ * Computes the reference counts that a kernel should have in a given state: the refcount and mapcount of each page, the
+ * swap count of each slot, and the users of each block of dynamic tag storage. {@link #count(Machine)} fills the
+ * arrays, and the other methods read them.
+ *
+ * <p>{@link Accounting#of} defines the same counts, but walks the state once for each counter. This class needs one
+ * pass for all. {@code FastComparisonTest} checks that the two agree.
  */
 public final class ReferenceCounts {
     private static final int NONE = -1;
@@ -29,15 +33,25 @@ public final class ReferenceCounts {
     private final List<Pfn> pages;
     private final List<SlotId> slots;
     private final Va[] vas;
+
+    /** For each frame, the head frame of its folio. */
     private final int[] heads;
+
+    /** The refcount of each folio, at its head frame. */
     private final int[] references;
+
+    /** The mapcount of each frame. */
     private final int[] mappings;
+
+    /** The swap count of each slot. */
     private final int[] users;
 
     /** For each frame, the first frame of its tag storage block, or {@link #NONE}. */
     private final int[] blocks;
 
+    /** At the first frame of each tag storage block, the number of pages that have reserved it. */
     private final int[] storageUsers;
+
     private final BitSet blockStarts = new BitSet();
     private final List<Pfn> managed;
 
@@ -115,6 +129,7 @@ public final class ReferenceCounts {
 
     private void count(Pfn head, Folio folio) {
         Arrays.fill(heads, head.index(), head.index() + folio.pages(), head.index());
+        // The swap cache holds one reference for each page, and whoever has locked the folio holds one.
         references[head.index()] += (folio.cached() ? folio.pages() : 0) + (folio.locked() ? 1 : 0);
     }
 
@@ -141,9 +156,11 @@ public final class ReferenceCounts {
             }
             Leaf leaf = mm.leaves().get(va);
             if (leaf != null && pte instanceof Pte.Present present) {
+                // A PMD mapping holds one reference in all, but each of its pages is counted as a PTE above.
                 references[heads[present.page().index()]] -= leaf.pages() - 1;
             }
         }
+        // A call in progress may hold references too.
         Call call = mm.call();
         for (int i = 0; call != null && i < heads.length; i++) {
             references[heads[i]] += call.references(pages.get(i));

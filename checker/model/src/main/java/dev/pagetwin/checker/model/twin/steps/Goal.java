@@ -6,16 +6,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Something that takes several steps, such as swapping a page out. Other steps may come between them. */
+/**
+ * A task that takes several steps, such as swapping a page out. A run asks for the next step again and again, and may
+ * take other steps in between. The goals that {@link #then} and {@link #firstSteps} return keep state, and so can be
+ * used only once.
+ */
 @FunctionalInterface
 public interface Goal {
+    /** The goal that needs no step. */
     Goal REACHED = m -> null;
 
     /** An enabled step towards the goal; null if it is reached, or cannot be reached from this state. */
     @Nullable
     Op next(Machine m);
 
-    /** This goal, and the other as soon as this one has no step. */
+    /** A goal that takes this goal's steps until it has none, and from then on those of {@code other}. */
     default Goal then(Goal other) {
         AtomicBoolean reached = new AtomicBoolean();
         return m -> {

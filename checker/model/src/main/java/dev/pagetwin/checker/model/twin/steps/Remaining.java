@@ -15,15 +15,22 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 
 /**
- * Measures how far a state is from the end of teardown. No measure is negative, or depends on the numbering of
- * processes, pages and slots. The weights only steer the progress check: a poor one costs time, and changes no verdict.
+ * Estimates how much is left to do in a state. The progress check ({@code LivenessCheck}) uses {@link #work} to search
+ * for a way to finish all calls, and {@link #total} to see that each step of teardown frees something.
+ *
+ * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in {@link #work}
+ * only steer the search: a poor one costs time, and changes no verdict.
  */
 public final class Remaining {
+    /** {@link #total} packs three numbers into a long. Each of the lower two gets this many bits. */
     private static final int FIELD_BITS = 20;
 
     private Remaining() {}
 
-    /** Orders states by what user space holds, then by {@link #work}, then by the slots in use. */
+    /**
+     * A number that orders states first by what user space holds (processes, VMAs, pins and shmem pages), then by
+     * {@link #work}, and then by the slots in use.
+     */
     public static long total(Machine m) {
         long held = m.bounds().offsets() == 0 ? 0 : m.file().entries().size();
         for (int id = 0; id < m.bounds().mms(); id++) {
@@ -32,7 +39,7 @@ public final class Remaining {
                 held += 1 + mm.vmas().size() + mm.pins().size();
             }
         }
-        return (held << 2 * FIELD_BITS) + ((long) work(m) << FIELD_BITS) + slots(m);
+        return (held << (2 * FIELD_BITS)) + ((long) work(m) << FIELD_BITS) + workOfSlots(m);
     }
 
     /** Roughly the steps until the machine is idle; 0 exactly if {@link Finishing#unfinished} is empty. */
@@ -40,27 +47,42 @@ public final class Remaining {
         int work = 0;
         for (int id = 0; id < m.bounds().mms(); id++) {
             Mm mm = m.mms().get(MmId.of(id));
-            work += mm == null ? 0 : ofCall(mm, m.bounds().vas());
+            work += mm == null ? 0 : workOfCall(mm, m.bounds().vas());
         }
         for (int pfn = 0; pfn < m.bounds().pages(); pfn++) {
             Folio folio = m.folios().get(Pfn.of(pfn));
             if (folio != null && Finishing.isBusy(folio)) {
-                work += folio.lock() == FolioLock.MIGRATION ? 1 + m.entries(Pte.Migration.class, pte -> true) : 1;
+                // One step unlocks the folio. A migration must first restore its PTEs.
+                work++;
+                if (folio.lock() == FolioLock.MIGRATION) {
+                    work += m.entries(Pte.Migration.class, pte -> true);
+                }
             }
         }
-        return m.swapoffRunning() ? work + 1 + slots(m) + m.entries(Pte.Swap.class, pte -> true) : work;
+        if (m.swapoffRunning()) {
+            work += 1 + workOfSlots(m) + m.entries(Pte.Swap.class, pte -> true);
+        }
+        return work;
     }
 
-    private static int ofCall(Mm mm, int vas) {
+    /**
+     * Roughly the steps that a process's call still needs. The exact values do not matter: each only has to be
+     * positive, and should fall as the call goes on.
+     *
+     * @param vas the number of virtual pages in an address space
+     */
+    private static int workOfCall(Mm mm, int vas) {
         Call call = mm.call();
         if (call instanceof Call.Zapping) {
             return 1 + mm.ptes().size();
         } else if (call instanceof Call.Forking fork) {
             return 1 + vas - fork.next().index();
         } else if (call instanceof Call.Protecting mprotect) {
+            // A PTE is cleared in one step, and set in the next.
             return 2 * (vas - mprotect.next().index()) + (mprotect.clearing() ? 1 : 2);
         } else if (call instanceof Call.Moving mremap) {
             Va next = mremap.next();
+            // While PTEs move, the work falls as the next address rises. Otherwise it is more than at any address.
             return 2 + vas + (next == null ? 1 + mm.ptes().size() : -next.index());
         } else if (call instanceof Call.SwappingIn fault) {
             return fault.page() == null ? 3 : 2;
@@ -70,7 +92,8 @@ public final class Remaining {
         return call == null ? 0 : 1;
     }
 
-    private static int slots(Machine m) {
+    /** The steps that free all swap slots: two for a slot in use, and one for a slot in the swap slot cache. */
+    private static int workOfSlots(Machine m) {
         int steps = 0;
         for (int slot = 0; slot < m.bounds().slots(); slot++) {
             SlotState state = m.slot(SlotId.of(slot)).state();

@@ -26,21 +26,23 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Which steps of a run belong to one call. Reclaim or migration of a folio counts as a call, from its lock to its
- * unlock.
+ * Groups the steps of a run by the call to which they belong. An munmap, for example, is one step that begins it and
+ * one for each PTE, and steps of other calls may come in between. Reclaim or migration of a folio also counts as a
+ * call, from its lock to its unlock, and so does a swapoff.
  *
  * @param firstSteps for each step, the index of the first step of its call
- * @param overlaps how far the calls race: 0 if each runs without another's step between its own
+ * @param overlaps a measure of how much the calls interleave: 0 if each runs without another's step between its own
  */
 public record StepGroups(List<Integer> firstSteps, int overlaps) {
     /** The kernel paths whose steps work on a folio that an earlier step has locked. */
     private static final Set<String> ON_LOCKED_FOLIO =
             Set.of("reclaim", "pageout", "migrate", "migrate-alloc", "soft-offline");
 
+    /** Single operations of other paths that also work on such a folio. */
     private static final Set<Class<? extends Op>> ALSO_ON_LOCKED_FOLIO =
             Set.of(LazyFree.Discard.class, Batch.Discard.class, Pmd.Unmap.class, Pmd.Remap.class);
 
-    /** What a call holds from its first step to its last. */
+    /** Identifies a call by what it occupies from its first step to its last: a process, a folio or swapoff. */
     private sealed interface Work {
         boolean isInProgress(Machine m);
     }
@@ -69,6 +71,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
 
     /** Runs the steps on the specification, from boot. */
     public static StepGroups of(Bounds bounds, List<Op> ops) {
+        // The index of the first step of each unfinished call.
         Map<Work, Integer> inProgress = new HashMap<>();
         List<Integer> firstSteps = new ArrayList<>();
         int overlaps = 0;
@@ -78,10 +81,11 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
             Work work = workOf(op, before);
             int first = work == null ? step : inProgress.getOrDefault(work, step);
             boolean isResumed = first != step && firstSteps.get(step - 1) != first;
-            overlaps += (isResumed ? 1 : 0) + suspendedBesides(first, inProgress);
+            overlaps += (isResumed ? 1 : 0) + countSuspendedCalls(first, inProgress);
             firstSteps.add(first);
 
             Machine after = ops.get(step).apply(before).machine();
+            // Note the calls that the step may have begun, and then drop all that are not in progress after it.
             if (work != null) {
                 inProgress.putIfAbsent(work, first);
             }
@@ -99,8 +103,11 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
         return Set.copyOf(firstSteps).size();
     }
 
-    /** A folio that reclaim has left locked suspends no system call, so it counts only once reclaim goes on. */
-    private static int suspendedBesides(int firstStep, Map<Work, Integer> inProgress) {
+    /**
+     * Counts the other calls that wait while the call that began at {@code firstStep} takes a step. Work on a folio is
+     * left out, since it suspends no system call. Such work counts as an overlap only when it is resumed.
+     */
+    private static int countSuspendedCalls(int firstStep, Map<Work, Integer> inProgress) {
         return (int) inProgress.entrySet().stream()
                 .filter(call -> call.getValue() != firstStep && !(call.getKey() instanceof OnFolio))
                 .count();
@@ -128,6 +135,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
         return argument(op, "page") instanceof Pfn page ? page : null;
     }
 
+    /** The value of the operation's argument with this name, or null if it has none. */
     private static @Nullable Object argument(Op op, String name) {
         for (OpKind.Arg arg : Ops.kindOf(op).args()) {
             if (arg.name().equals(name)) {

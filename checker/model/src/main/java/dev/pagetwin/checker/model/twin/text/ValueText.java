@@ -68,15 +68,12 @@ public final class ValueText {
         return candidates.stream().filter(result -> result.text().equals(text)).findFirst().orElse(null);
     }
 
+    /** Formats a record as its name and its components, as in {@code present page=p0 dirty=yes}. */
     private static String recordText(Record value) {
         StringBuilder text = new StringBuilder(OpKind.kebab(value.getClass().getSimpleName()));
         for (RecordComponent component : Records.components(value)) {
             Object part = Records.get(value, component);
-            // Omit defaults: most VMAs have no file offset, and most PTEs are young.
-            boolean usual = part == null
-                    ? component.getType() == Offset.class
-                    : part == AccessFlag.YOUNG || (RARE.contains(component.getName()) && Boolean.FALSE.equals(part));
-            if (!usual) {
+            if (!isDefault(component, part)) {
                 text.append(' ')
                         .append(OpKind.kebab(component.getName()))
                         .append('=')
@@ -84,5 +81,13 @@ public final class ValueText {
             }
         }
         return text.toString();
+    }
+
+    /** Whether a component has its usual value, and is left out: no file offset, a young PTE, or a rare flag unset. */
+    private static boolean isDefault(RecordComponent component, @Nullable Object value) {
+        if (value == null) {
+            return component.getType() == Offset.class;
+        }
+        return value == AccessFlag.YOUNG || (RARE.contains(component.getName()) && Boolean.FALSE.equals(value));
     }
 }
