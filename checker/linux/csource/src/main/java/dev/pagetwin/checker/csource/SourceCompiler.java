@@ -32,8 +32,8 @@ import run.endive.wasm.types.MemoryLimits;
  * written to the kernel tree.
  *
  * <ol>
- *   <li>The constructor fills an {@link IncludeDirectory} with the shim's files, the few real kernel headers that it needs, and
- *       the user's own headers.
+ *   <li>The constructor fills an {@link IncludeDirectory} with the shim's files, the few real kernel headers that it
+ *       needs, and the user's own headers.
  *   <li>Every other header that a file includes is redirected to the shim's stub header.
  *   <li>Each file gets coverage probes, and is compiled. If it does not compile as a whole, only its entry points and
  *       their dependencies are kept, and the result says so. {@code kernel/mte.c} needs this, because it also handles

@@ -85,8 +85,8 @@ public final class Behaviour {
     /**
      * Collects the behaviour from a trace, beginning with call number {@code first}, counted from 1.
      *
-     * @param startCounters the {@link #counters} before that call. They are subtracted, since two kernels boot to different
-     *     values
+     * @param startCounters the {@link #counters} before that call. They are subtracted, since two kernels boot to
+     *     different values
      */
     public static Behaviour of(Program program, Trace trace, int first, Map<String, Long> startCounters) {
         boolean machineWide = program.calls().stream()

@@ -50,11 +50,11 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     /** The bit of a valid descriptor that tells a page from a block. */
     private static final long PAGE_DESCRIPTOR = 1 << 1;
 
-    /** Marks a block mapping in {@link #reduce}. */
+    /** Marks a block mapping in {@link #pte}. */
     private static final long BLOCK = 1L << 63;
 
     /**
-     * The value of {@link #reduce} for a PTE that is neither valid nor empty: a swap entry, a marker or {@code PROT_NONE}.
+     * The value of {@link #pte} for a PTE that is neither valid nor empty: a swap entry, a marker or {@code PROT_NONE}.
      * Its real bits are dropped, since their meaning is up to Linux.
      */
     private static final long NON_PRESENT = 1 << 1;

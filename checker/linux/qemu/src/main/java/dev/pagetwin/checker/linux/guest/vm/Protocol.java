@@ -33,8 +33,8 @@ import java.util.stream.Stream;
  *       through the {@link #HYPERCALL} instruction.
  * </ul>
  *
- * <p>The format is defined only here. {@link ProtocolHeader} generates {@code protocol.h} for the two C programs, so each enum
- * constant is sent as its ordinal. All numbers are little-endian.
+ * <p>The format is defined only here. {@link ProtocolHeader} generates {@code protocol.h} for the two C programs, so
+ * each enum constant is sent as its ordinal. All numbers are little-endian.
  */
 public final class Protocol {
     /** The most calls in a program, with its setup. */
