@@ -243,7 +243,7 @@ public record Failure(
     }
 
     /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
-    Failure afterTheCalls() {
+    Failure withoutCallNumber() {
         return new Failure(kind, subject, 0, message, detail, null, amount, List.of(), rule, counterFile);
     }
 

@@ -98,7 +98,7 @@ public record Outcome(
     }
 
     /** Returns this outcome with further failures after its own. */
-    Outcome alsoFailing(List<Failure> later) {
+    Outcome withFurtherFailures(List<Failure> later) {
         return with(later, impliedLeaks);
     }
 

@@ -332,7 +332,7 @@ public final class Runner implements AutoCloseable {
             return outcome;
         }
         if (wrongValue != null && isCloserToCause(wrongValue, crash, trace)) {
-            return outcome.failing(wrongValue.followedBy(crash)).alsoFailing(List.of(crash));
+            return outcome.failing(wrongValue.followedBy(crash)).withFurtherFailures(List.of(crash));
         }
         return outcome.failing(crash);
     }
@@ -410,7 +410,7 @@ public final class Runner implements AutoCloseable {
         Reading drift = leakDetector(programs).drift(readings, counter -> true);
         Failure crash = drift.crash();
         if (crash != null) {
-            return outcome.alsoFailing(List.of(crash.afterTheCalls()));
+            return outcome.withFurtherFailures(List.of(crash.withoutCallNumber()));
         }
         return outcome.leaking(Leaks.of(drift.usage().counters(), vm()));
     }

@@ -95,7 +95,7 @@ final class BaseInquiry {
         this.stop = stop;
         this.finding = finding;
         this.trimmed = finding.cut();
-        this.readings = trimmed.readingsOn(tested);
+        this.readings = trimmed.leakReadingsNeededOn(tested);
     }
 
     /**
@@ -295,14 +295,14 @@ final class BaseInquiry {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
-        boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.matters(trimmed);
+        boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.affects(trimmed);
         if (!ruledOut
                 && known.isConfirmed(finding)
                 && finding.failure().source().inKernel()) {
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
         // If only the timing of the nearby programs is left to rule out, vary that too.
-        boolean retimes = Timing.matters(trimmed) && isWorthClearing() && isCleared();
+        boolean retimes = Timing.affects(trimmed) && isWorthClearing() && isCleared();
         if (retimes
                 && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::hasBugOfBaseRetimed) != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
@@ -338,7 +338,7 @@ final class BaseInquiry {
         if (!finding.failure().sensitive() || !known.resembles(finding)) {
             return true;
         }
-        return (!Timing.matters(trimmed) || allTimingsWereSwept()) && sweepFinished(Question.NEARBY_PROGRAMS);
+        return (!Timing.affects(trimmed) || allTimingsWereSwept()) && sweepFinished(Question.NEARBY_PROGRAMS);
     }
 
     /** Whether the timing sweeps were complete. They vary only the last program, so there must be no earlier one. */
@@ -414,8 +414,8 @@ final class BaseInquiry {
         List<Step> steps = trimmed.program().steps();
         int neededOnlyWithPatch = 0;
         for (Step step : steps) {
-            boolean baseFailsWithoutIt = nearby.steps().contains(step) && failsWith(base, without(nearby, step));
-            if (baseFailsWithoutIt && !failsWith(tested, without(trimmed.program(), step))) {
+            boolean baseFailsWithoutStep = nearby.steps().contains(step) && failsWith(base, without(nearby, step));
+            if (baseFailsWithoutStep && !failsWith(tested, without(trimmed.program(), step))) {
                 neededOnlyWithPatch++;
             }
         }

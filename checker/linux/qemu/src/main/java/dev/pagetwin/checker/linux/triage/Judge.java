@@ -192,7 +192,7 @@ public final class Judge {
      */
     private void checkOtherTimingsForHarm(Finding finding) {
         Runner unpatched = base;
-        if (unpatched == null || !Timing.matters(finding)) {
+        if (unpatched == null || !Timing.affects(finding)) {
             return;
         }
         if (stop.requested()
@@ -218,7 +218,7 @@ public final class Judge {
         Judgement judgement = compareWithKnownBugs(found, shrink, log);
         // A real leak in a race or on an error path also stops growing, once the repetitions miss its window. So a
         // counter is taken for a cache only if it fills without races and injected failures.
-        Finding untimed = Timing.removed(judgement.finding());
+        Finding untimed = Timing.withoutTimedEvents(judgement.finding());
         if (judgement instanceof New && fillsBoundedCache(untimed)) {
             boundedCaches.add(found.failure().identity());
             if (found.equals(untimed) || slabCacheGrowth(found) != CacheGrowth.CONTINUES) {
@@ -274,7 +274,7 @@ public final class Judge {
         if (failsAlikeAndLog(unpatched, found, Question.SAME_PROGRAM, log)) {
             return sameOnBase(found);
         }
-        Finding crash = found.crashOnlyOn(tested, unpatched);
+        Finding crash = found.findNewCrash(tested, unpatched);
         if (crash != null) {
             return decide(crash, shrink, log);
         }

@@ -115,7 +115,7 @@ public final class Shrinker {
             Finding start,
             Predicate<Finding> wanted,
             Predicate<Finding> looksKnown) {
-        int readings = start.readingsOn(runner);
+        int readings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
             Finding found = candidate.in(candidate.runOn(runner, readings));
             return found != null && wanted.test(found) ? found : null;

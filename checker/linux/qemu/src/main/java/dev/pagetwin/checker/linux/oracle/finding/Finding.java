@@ -83,7 +83,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Handles a wrong value that is followed by a crash. If the base has the wrong value but no crash, the crash alone
      * is new, and this returns a finding for it. Otherwise returns null.
      */
-    public @Nullable Finding crashOnlyOn(Runner tested, Runner base) {
+    public @Nullable Finding findNewCrash(Runner tested, Runner base) {
         boolean isFollowedByCrash = failure.crashed() && !failure.source().inKernel();
         if (!isFollowedByCrash) {
             return null;
@@ -107,7 +107,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * Returns how many leak readings the runs of this finding's variants need. A crash that names no call may come only
      * in the leak check. If a trial run shows it without that check, the answer is 0, which is far cheaper.
      */
-    public int readingsOn(Runner runner) {
+    public int leakReadingsNeededOn(Runner runner) {
         boolean crashesWithoutLeakCheck = isCrashWithoutCall() && in(runOn(runner, 0)) != null;
         return crashesWithoutLeakCheck ? 0 : Runner.FEW_LEAK_READINGS;
     }

@@ -117,19 +117,19 @@ public final class Timing {
     }
 
     /** Whether a finding has a race or an injected failure, which another build may miss. */
-    public static boolean matters(Finding finding) {
+    public static boolean affects(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> program.calls().stream())
                 .anyMatch(Timing::isTimed);
     }
 
     /** The programs of a finding without their races, signals and injected failures. */
-    public static Finding removed(Finding finding) {
-        List<Program> earlier = finding.earlier().stream().map(Timing::removed).toList();
-        return new Finding(earlier, removed(finding.program()), finding.failure());
+    public static Finding withoutTimedEvents(Finding finding) {
+        List<Program> earlier = finding.earlier().stream().map(Timing::withoutTimedEvents).toList();
+        return new Finding(earlier, withoutTimedEvents(finding.program()), finding.failure());
     }
 
-    private static Program removed(Program program) {
+    private static Program withoutTimedEvents(Program program) {
         return program.map(call -> call.with(Arg.RACE, 0)
                         .with(Arg.KILL, 0)
                         .with(Arg.DELAY, 0)
@@ -186,7 +186,7 @@ public final class Timing {
         return variants;
     }
 
-    /** Of some values, the nearest below and the nearest above the recorded one. */
+    /** The nearest of the values below the recorded one, and the nearest above it. */
     private static IntStream neighbours(int recorded, int[] values) {
         return IntStream.concat(
                 IntStream.of(values).filter(value -> value < recorded).max().stream(),
