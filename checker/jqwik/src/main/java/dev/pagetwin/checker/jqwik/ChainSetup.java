@@ -14,7 +14,7 @@ import java.util.function.Predicate;
  * @param reports the directory for the counterexample
  */
 record ChainSetup(Design design, Preset preset, Compare compare, Predicate<Op> allowed, Path reports) {
-    ChainSetup in(Preset other) {
+    ChainSetup withPreset(Preset other) {
         return new ChainSetup(design, other, compare, allowed, reports);
     }
 }

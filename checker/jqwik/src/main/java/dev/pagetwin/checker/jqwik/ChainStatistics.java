@@ -29,36 +29,61 @@ import net.jqwik.api.statistics.Statistics;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * What the chains of one property have tested, or the runs of pagetwin's engine in one test, and what they should have.
+ * Counts what one jqwik property has tested, and compares that with what it should have tested.
+ *
+ * <p>A property runs either jqwik's chains of actions, or runs that pagetwin's own engine plans ({@link EngineRuns}).
+ * Both are called runs here. The class is used in three phases:
+ *
+ * <ol>
+ *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
+ *   <li>Each run reports its start, its steps and its end.
+ *   <li>Afterwards, {@link CounterexampleHook} fails the property if {@link #gaps} finds an unmet requirement.
+ *       Otherwise {@link VerdictHook} prints the {@link #conclusion}.
+ * </ol>
  */
 final class ChainStatistics {
     /** The statistics of the property that this thread runs. */
     static final ThreadLocal<@Nullable ChainStatistics> CURRENT = new ThreadLocal<>();
 
+    /** The name under which jqwik's table counts all rejected steps. */
     private static final String REJECTED = "(rejected)";
 
     private final List<String> presetOfEachRun = new ArrayList<>();
     private final Set<String> requiredPresets = new LinkedHashSet<>();
     private final Set<String> requiredOperations = new LinkedHashSet<>();
+
+    /** Remarks for the text of a PASS. */
     private final Set<String> notes = new LinkedHashSet<>();
+
+    /** What a PASS lists after "not tested:". */
     private final Set<String> untested = new LinkedHashSet<>();
+
+    /** The lines that are printed only for a property with {@code @StatisticsReport}. */
     private final Set<String> inventory = new LinkedHashSet<>();
 
     /** The steps of each design, by its name. */
-    private final Map<String, Coverage> steps = new LinkedHashMap<>();
+    private final Map<String, Coverage> stepsByDesign = new LinkedHashMap<>();
 
-    /** The designs whose coverage is judged, by name. A provider may load one anew for each try. */
+    /**
+     * The designs whose coverage is judged, by name. A {@code @Provide} method may load its design anew for each try,
+     * so one name can have several loaded copies.
+     */
     private final Map<String, Set<Design>> designs = new LinkedHashMap<>();
 
-    /** The user's actions, each with the number of its runs in earlier properties. */
+    /** The user's actions, each with the number of times that it had already run when this property began. */
     private final Map<OwnAction, Long> ownActions = new LinkedHashMap<>();
 
-    /** For each parameter of the property that is a chain, from 1, whether any try has run it. */
+    /** Whether any try has run a chain parameter of the property. The key is the parameter's position, from 1. */
     private final Map<Integer, Boolean> chainParameterHasRun = new TreeMap<>();
 
+    /** Whether the property searches all presets. */
     private boolean isFullSearch;
     private boolean hasFailed;
+
+    /** The word for a run in messages: "chain" or "run". */
     private String unit = "chain";
+
+    /** Whether the property has asked for chains or runs. If so, it must not pass without running one. */
     private boolean expectsRuns;
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
 
@@ -68,7 +93,10 @@ final class ChainStatistics {
                 .get();
     }
 
-    /** A chain from {@code sample()} may run outside a property. Nobody reads its statistics. */
+    /**
+     * Returns the statistics of this thread's property. A chain from {@code sample()} may run outside any property, and
+     * gets a new object that nobody reads.
+     */
     static ChainStatistics current() {
         ChainStatistics statistics = CURRENT.get();
         return statistics == null ? new ChainStatistics() : statistics;
@@ -84,13 +112,16 @@ final class ChainStatistics {
         return reports;
     }
 
-    /** A PASS then needs each {@code @Sometimes} of the design, and says which of its lines have run. */
+    /**
+     * Requires that the design runs, and that each of its {@code @Sometimes} conditions is met. A PASS then also
+     * reports the design's line coverage.
+     */
     void judge(Design design) {
         designs.computeIfAbsent(nameOf(design), key -> new LinkedHashSet<>()).add(design);
     }
 
     private static String nameOf(Design design) {
-        return design instanceof UserDesign own ? own.fullName() : design.name();
+        return design instanceof UserDesign userDesign ? userDesign.fullName() : design.name();
     }
 
     /** Requires a run in each preset, and an effect of each kind of operation. */
@@ -104,7 +135,7 @@ final class ChainStatistics {
         ownActions.putIfAbsent(action, action.runs());
     }
 
-    /** Notes which of its chains a try has run. */
+    /** Records, for each chain among the parameters of a finished try, whether the try has run it. */
     void tried(List<Object> parameters) {
         for (int index = 0; index < parameters.size(); index++) {
             if (parameters.get(index) instanceof LockstepChain chain) {
@@ -118,7 +149,7 @@ final class ChainStatistics {
         hasFailed = true;
     }
 
-    /** Adds a gap that does not prevent a PASS. */
+    /** Adds an item to the "not tested" list of a PASS. Unlike the {@link #gaps}, it does not fail the property. */
     void addUntested(String gap) {
         untested.add(gap);
     }
@@ -132,12 +163,13 @@ final class ChainStatistics {
     Observer start(String runUnit, Design design, Preset preset) {
         unit = runUnit;
         presetOfEachRun.add(preset.name());
-        return steps.computeIfAbsent(nameOf(design), key -> new Coverage());
+        return stepsByDesign.computeIfAbsent(nameOf(design), key -> new Coverage());
     }
 
+    /** The step counts of all designs, added up. */
     private Coverage total() {
         Coverage total = new Coverage();
-        steps.values().forEach(total::add);
+        stepsByDesign.values().forEach(total::add);
         return total;
     }
 
@@ -155,8 +187,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Gives the counts to jqwik's statistics. A label without any would make jqwik throw, and hide the property's
-     * failure.
+     * Gives the counts to jqwik's statistics. A label is touched only if it has a count: an empty label would make
+     * jqwik throw, which would hide the property's failure.
      */
     void publish() {
         presetOfEachRun.forEach(
@@ -173,7 +205,7 @@ final class ChainStatistics {
         }
     }
 
-    /** Why the property cannot pass, though nothing has failed. */
+    /** Returns a message for each unmet requirement. Any such message fails a property that has found no bug. */
     List<String> gaps() {
         if (!hasStarted()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
@@ -190,17 +222,17 @@ final class ChainStatistics {
         List<String> gaps = new ArrayList<>();
         addGap(gaps, "presets in which no " + unit + " ran: ", requiredPresets, presetOfEachRun);
         addGap(gaps, "operations that never took effect: ", requiredOperations, effective);
-        addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), steps.keySet());
+        addGap(gaps, "designs on which no " + unit + " ran: ", designs.keySet(), stepsByDesign.keySet());
         gaps.addAll(unrunActions());
         chainParameterHasRun.forEach((number, hasRun) -> {
             if (!hasRun) {
                 gaps.add("the chain in parameter " + number + " never ran; call run() on it");
             }
         });
-        designs.forEach((name, loads) -> {
-            List<String> neverMet = steps.getOrDefault(name, new Coverage()).conditionsNeverMet();
+        designs.forEach((name, copies) -> {
+            List<String> neverMet = stepsByDesign.getOrDefault(name, new Coverage()).conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
-            Design design = loads.iterator().next();
+            Design design = copies.iterator().next();
             gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());
         });
         return gaps;
@@ -214,11 +246,14 @@ final class ChainStatistics {
     /** The lines that show how to close the designs' gaps. */
     List<String> remedies() {
         List<String> lines = new ArrayList<>();
-        designs.values().forEach(loads -> lines.addAll(loads.iterator().next().remedy()));
+        designs.values().forEach(copies -> lines.addAll(copies.iterator().next().remedy()));
         return lines;
     }
 
-    /** A provider may create its actions anew for each try, so those of one name count together. */
+    /**
+     * Returns a message for each user's action that never ran. A {@code @Provide} method may create its actions anew
+     * for each try, so actions with the same name count together.
+     */
     private List<String> unrunActions() {
         Map<String, Long> runsByName = new LinkedHashMap<>();
         ownActions.forEach((action, before) -> runsByName.merge(action.name(), action.runs() - before, Long::sum));
@@ -231,6 +266,7 @@ final class ChainStatistics {
         return gaps;
     }
 
+    /** Adds a message that lists the required names that were not reached, unless all were. */
     private static void addGap(
             List<String> gaps, String problem, Collection<String> required, Collection<String> reached) {
         String names = required.stream().filter(name -> !reached.contains(name)).collect(Collectors.joining(", "));
@@ -239,7 +275,7 @@ final class ChainStatistics {
         }
     }
 
-    /** How much has run. */
+    /** Says how much has run, as in "1,000 chains with 120,000 steps in 30 presets". */
     private String summary() {
         return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(total().steps(), "step") + " in "
                 + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");
@@ -253,15 +289,12 @@ final class ChainStatistics {
         Coverage coverage = total();
         List<String> gaps = new ArrayList<>(untested);
         List<String> remarks = new ArrayList<>(notes);
-        for (Set<Design> loads : designs.values()) {
-            Design first = loads.iterator().next();
+        for (Set<Design> copies : designs.values()) {
+            Design first = copies.iterator().next();
             gaps.addAll(first.reservations());
-            if (first instanceof UserDesign own) {
-                loads.stream()
-                        .skip(1)
-                        .forEach(other -> own.lineCoverage()
-                                .merge(((UserDesign) other).lineCoverage().hits()));
-                remarks.addAll(own.lineCoverage().notes());
+            if (first instanceof UserDesign userDesign) {
+                mergeLineCoverage(userDesign, copies);
+                remarks.addAll(userDesign.lineCoverage().notes());
             }
         }
         remarks.addAll(coverage.reviewNotes());
@@ -277,10 +310,17 @@ final class ChainStatistics {
         return String.join("; ", parts);
     }
 
+    /** Adds the executed lines of all later copies of a design to the line coverage of its first copy. */
+    private static void mergeLineCoverage(UserDesign first, Set<Design> copies) {
+        for (Design copy : copies.stream().skip(1).toList()) {
+            first.lineCoverage().merge(((UserDesign) copy).lineCoverage().hits());
+        }
+    }
+
     /** The further lines that a property with {@code @StatisticsReport} prints. */
     List<String> inventory() {
         List<String> lines = new ArrayList<>(inventory);
-        designs.values().forEach(loads -> lines.addAll(loads.iterator().next().notes()));
+        designs.values().forEach(copies -> lines.addAll(copies.iterator().next().notes()));
         return lines;
     }
 }

@@ -38,9 +38,15 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Finishes a divergence: minimises the steps of the chain that jqwik has shrunk, writes the counterexample, and names
- * the file in the property's failure. Also fails a property that has tested too little. jqwik loads this class as a
- * service, so a test need not name it.
+ * A jqwik hook that post-processes the result of each property. jqwik loads it as a service, so a test need not name
+ * it.
+ *
+ * <ul>
+ *   <li>If the property has passed but has tested too little (see {@link ChainStatistics#gaps}), the hook fails it.
+ *   <li>If the property has failed with a divergence, a disagreement between design and specification, the hook
+ *       minimises the steps of the chain that jqwik has shrunk. Then it writes a counterexample file, and replaces the
+ *       error by one that names the file.
+ * </ul>
  */
 @API(status = API.Status.INTERNAL, since = "1.0")
 public final class CounterexampleHook implements AroundPropertyHook, AroundTryHook {
@@ -63,18 +69,18 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         if (thrown instanceof UnshrunkFailure failure) {
             return result.mapToFailed(new JunitCheck(context.label(), statistics.reports()).errorOf(failure));
         }
-        DivergenceError error = divergenceIn(result);
+        DivergenceError error = findDivergence(result);
         if (thrown == null || error == null) {
             return result;
         }
         String name = context.containerClass().getName() + "."
                 + context.targetMethod().getName();
-        AssertionError finished =
-                finish(error, name, Long.parseLong(result.seed().orElseThrow()));
+        AssertionError reported =
+                minimiseAndReport(error, name, Long.parseLong(result.seed().orElseThrow()));
         if (thrown != error) {
-            finished.addSuppressed(thrown);
+            reported.addSuppressed(thrown);
         }
-        return result.mapToFailed(finished);
+        return result.mapToFailed(reported);
     }
 
     @Override
@@ -86,7 +92,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return result;
     }
 
-    private static @Nullable DivergenceError divergenceIn(PropertyExecutionResult result) {
+    /** Finds the divergence that has failed a property, or returns null if it has failed for another reason. */
+    private static @Nullable DivergenceError findDivergence(PropertyExecutionResult result) {
         Throwable thrown = result.throwable().orElse(null);
         Set<Throwable> seen = new HashSet<>();
         for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
@@ -105,32 +112,38 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return null;
     }
 
-    private static AssertionError finish(DivergenceError error, String name, long seed) {
+    /**
+     * Minimises the failing steps, writes the counterexample, and returns the error to show. The steps must fail on a
+     * freshly loaded design both before and after they are minimised, or else the file would not replay.
+     *
+     * @param name the class and method of the property
+     */
+    private static AssertionError minimiseAndReport(DivergenceError error, String name, long seed) {
         ChainSetup setup = error.setup;
         FailureIdentity failure = FailureIdentity.of(error.divergence);
         try {
-            if (!repeats(setup, error.ops, failure)) {
-                return notRepeated(error);
+            if (!reproduces(setup, error.ops, failure)) {
+                return notReproduced(error);
             }
             Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
             RandomSearch.Found found = new RandomSearch.Found(setup.preset(), error.ops, error.divergence);
             // The steps of a user's own action are not restricted.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
             Counterexample cex = new Hunt(seed, progress).chain(setup.design(), setup.compare(), found, allowed);
-            return repeats(
-                            setup.in(setup.preset().withBounds(cex.bounds())),
-                            cex.ops(),
-                            FailureIdentity.of(cex.divergence()))
-                    ? report(cex, error, seed)
-                    : notRepeated(error);
+            ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
+            if (!reproduces(minimised, cex.ops(), FailureIdentity.of(cex.divergence()))) {
+                return notReproduced(error);
+            }
+            return report(cex, error, seed);
         } catch (ReferenceBug e) {
-            return ofReference(error, e, name, seed);
+            return reportReferenceBug(error, e, name, seed);
         } catch (DesignException | RuntimeException e) {
             // The divergence matters more than its file.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
         }
     }
 
+    /** Writes the counterexample's files, and returns an error that describes the failure and names them. */
     private static AssertionError report(Counterexample cex, DivergenceError error, long seed) {
         ChainSetup setup = error.setup;
         List<String> message = new ArrayList<>(List.of(setup.design().name() + ": " + FailureSentence.of(cex)));
@@ -140,6 +153,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return DetailedFailure.error(message, details);
     }
 
+    /** Lists the actions of jqwik's shrunk chain. The list is empty for a run of pagetwin's own engine. */
     private static List<String> actions(DivergenceError error) {
         if (error.actions.isEmpty()) {
             return List.of();
@@ -151,8 +165,11 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return lines;
     }
 
-    /** Loads the user's classes again, as replay will, so that earlier chains have left nothing in them. */
-    private static boolean repeats(ChainSetup setup, List<Op> ops, FailureIdentity failure) throws DesignException {
+    /**
+     * Whether the steps fail in the same way again. The user's classes are loaded anew, as {@code pagetwin replay} will
+     * load them, so that no static state of earlier chains is left.
+     */
+    private static boolean reproduces(ChainSetup setup, List<Op> ops, FailureIdentity failure) throws DesignException {
         Design fresh = setup.design() instanceof UserDesign own
                 ? UserDesign.load(own.fullName(), own.classpath())
                 : setup.design();
@@ -161,7 +178,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
     }
 
     /** Reports a bug of the reference as such, with a counterexample that needs no other design. */
-    private static AssertionError ofReference(DivergenceError error, ReferenceBug bug, String name, long seed) {
+    private static AssertionError reportReferenceBug(DivergenceError error, ReferenceBug bug, String name, long seed) {
         ChainSetup setup = error.setup;
         ChainSetup reference = new ChainSetup(
                 Designs.reference(),
@@ -170,11 +187,11 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 setup.allowed(),
                 setup.reports());
         AssertionError report =
-                finish(new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
+                minimiseAndReport(new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
         return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
     }
 
-    private static AssertionError notRepeated(DivergenceError error) {
+    private static AssertionError notReproduced(DivergenceError error) {
         return new AssertionError(
                 error.getMessage() + "; no counterexample was written, since the same steps do not fail so again."
                         + " Does the design have static state?",
@@ -186,7 +203,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return PropagationMode.ALL_DESCENDANTS;
     }
 
-    /** Runs inside the user's hooks, so that they see the finished failure. */
+    /** Runs inside the user's hooks, so that they see the minimised failure. */
     @Override
     public int aroundPropertyProximity() {
         return 100;

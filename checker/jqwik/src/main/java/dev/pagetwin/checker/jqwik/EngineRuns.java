@@ -13,8 +13,8 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 
 /**
- * Runs of pagetwin's own engine, as one test. jqwik neither chooses nor shrinks their steps, and gives them at most a
- * seed.
+ * Executes a list of runs as one test. The runs are planned by pagetwin's own engine, the random search of
+ * {@code pagetwin check}. Unlike in a chain, jqwik neither chooses nor shrinks their steps: it supplies at most a seed.
  *
  * @param allowed the user's restriction of the operations
  * @param maxSteps the steps after which a run is cut off
@@ -27,7 +27,12 @@ record EngineRuns(Predicate<Op> allowed, int maxSteps, Path reports) {
     /** Any seed. jqwik must not shrink it, since each candidate would repeat the whole search. */
     static final Arbitrary<Long> SEEDS = Arbitraries.randomValue(Random::nextLong);
 
-    /** @throws DivergenceError for the first run that fails */
+    /**
+     * Executes the runs in order, under the watchdog that detects a hanging design.
+     *
+     * @param test the test's name, for its progress line
+     * @throws DivergenceError for the first run that fails
+     */
     void execute(String test, List<PlannedRun> runs) {
         ChainStatistics statistics = ChainStatistics.current();
         Heartbeat progress = Heartbeat.ofTest(test);

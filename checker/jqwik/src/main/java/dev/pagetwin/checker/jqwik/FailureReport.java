@@ -23,14 +23,14 @@ final class FailureReport {
     /** Gradle marks its test workers by this property. */
     static final boolean IN_GRADLE = System.getProperty("org.gradle.test.worker") != null;
 
-    /** In the build directory of Gradle, or else in that of Maven. */
+    /** The default directory for the files: {@code build/pagetwin} under Gradle, or else {@code target/pagetwin}. */
     static final Path DEFAULT_DIRECTORY = Path.of(IN_GRADLE ? "build" : "target", "pagetwin");
 
     private FailureReport() {}
 
     /**
-     * Writes the counterexample and its HTML report, both under its id, and returns the evidence, the steps and the
-     * advice that go below the failure's sentence.
+     * Writes the counterexample and its HTML report, both named after its id. Returns the lines that follow the first
+     * line of the assertion message: the evidence, the steps, and advice on what to do next.
      */
     static List<String> write(Counterexample found, Design design, Path directory) {
         Counterexample cex = withSeededBug(found, design);

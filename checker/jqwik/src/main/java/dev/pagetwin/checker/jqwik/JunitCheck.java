@@ -32,9 +32,22 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apiguardian.api.API;
+import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
-/** Runs one of the library's checks as a JUnit test. The verdict is the command line's, and begins the message. */
+/**
+ * Runs one of pagetwin's checks as a JUnit test, and translates its result for JUnit. A check consists of several
+ * tests, such as one for each file or preset, and gives the same verdict here as on the command line.
+ *
+ * <ul>
+ *   <li>A PASS is printed, and the JUnit test passes.
+ *   <li>A FAIL is thrown as an {@link AssertionError}. So is an INCONCLUSIVE, unless its only cause is that a test
+ *       needs something that pagetwin does not model.
+ *   <li>Any other result aborts the JUnit test, which JUnit reports as skipped.
+ * </ul>
+ *
+ * <p>As the check's {@link FailureWriter}, this class also writes the counterexample of each failure.
+ */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class JunitCheck implements FailureWriter {
     /** The default directory for counterexample files and HTML reports. */
@@ -42,7 +55,11 @@ public final class JunitCheck implements FailureWriter {
 
     private final String name;
     private final Path reports;
+
+    /** The messages about bad input, such as an unreadable file, that the check has reported. */
     private final List<String> errors = new ArrayList<>();
+
+    /** The names of the failed tests for which a counterexample was written. */
     private final Set<String> testsWithFiles = new HashSet<>();
 
     /** @param name the test's method, for the line of its verdict */
@@ -70,7 +87,7 @@ public final class JunitCheck implements FailureWriter {
         return files;
     }
 
-    /** Follows links. A broken link counts as a file, so that its test fails. */
+    /** Lists the files of a directory tree, following links. A broken link counts as a file, so that its test fails. */
     static List<Path> filesBelow(Path directory) throws IOException {
         try (Stream<Path> paths = Files.walk(directory, FileVisitOption.FOLLOW_LINKS)) {
             return paths.filter(path -> !Files.isDirectory(path)).sorted().toList();
@@ -82,10 +99,10 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * Does some work with a report of its progress, and prints its PASS or throws its other verdict.
+     * Runs a check and shows its progress. Prints a PASS, and throws an exception for any other verdict.
      *
      * @throws BadInput if a file could not be read
-     * @throws TestAbortedException if every test was skipped, or all that is left open is beyond the model
+     * @throws TestAbortedException if every test was skipped, or the only inconclusive ones need what is not modelled
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
@@ -118,12 +135,13 @@ public final class JunitCheck implements FailureWriter {
         return Failures.of(cex).withDetail(String.join("\n", lines));
     }
 
+    /** Prints or throws the verdict, as the class comment describes. */
     private void conclude(RunResult result) {
         if (!errors.isEmpty()) {
             throw new BadInput(errors);
         }
-        if (result.hasFailed()
-                || result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel())) {
+        boolean isInconclusiveWithinModel = result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel());
+        if (result.hasFailed() || isInconclusiveWithinModel) {
             throw errorOf(result);
         }
         if (result.verdict() == Verdict.PASS) {
@@ -147,37 +165,52 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * The message has the first failure, or the first that has a counterexample, with its steps. The steps of the
-     * others are in the cause, which is printed only once.
+     * Builds the error of a check that has not passed. Its message shows one failure in full, and only a headline for
+     * each other failed or inconclusive test. Their details go into the error's cause, which build tools print only
+     * once.
      */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();
         List<String> details = new ArrayList<>();
-        TestResult first = result.tests().stream()
-                .filter(TestResult::isNewFailure)
-                .min(Comparator.comparing(test -> !testsWithFiles.contains(test.name())))
-                .orElse(null);
+        TestResult mainFailure = findMainFailure(result);
         for (TestResult test : result.tests()) {
-            if (Objects.equals(test, first)) {
+            if (Objects.equals(test, mainFailure)) {
                 message.add(test.text());
                 test.detail().lines().forEach(message::add);
                 message.add("in " + test.name());
-            } else if (test.verdict() != Verdict.PASS || !test.detail().isEmpty()) {
+            } else if (isWorthPrinting(test)) {
                 details.add(headline(test));
                 test.detail().lines().forEach(details::add);
             }
         }
         message.add(result.lastLine());
-        result.tests().stream()
-                .filter(test -> test.isInconclusive() || test.isNewFailure() && !Objects.equals(test, first))
-                .forEach(test -> {
-                    message.add(headline(test));
-                    if (first == null && test.name().equals(DesignCoverage.TEST)) {
-                        test.detail().lines().forEach(message::add);
-                    }
-                });
+        for (TestResult test : result.tests()) {
+            boolean isOtherFailure = test.isNewFailure() && !Objects.equals(test, mainFailure);
+            if (test.isInconclusive() || isOtherFailure) {
+                message.add(headline(test));
+                // Without a failure, the gaps in the design's coverage are what the user needs to see.
+                if (mainFailure == null && test.name().equals(DesignCoverage.TEST)) {
+                    test.detail().lines().forEach(message::add);
+                }
+            }
+        }
         details.addAll(result.summary());
         return DetailedFailure.error(message, details);
+    }
+
+    /** The first new failure that has a counterexample, or else the first new failure, or else null. */
+    private @Nullable TestResult findMainFailure(RunResult result) {
+        List<TestResult> failures = result.tests().stream().filter(TestResult::isNewFailure).toList();
+        for (TestResult failure : failures) {
+            if (testsWithFiles.contains(failure.name())) {
+                return failure;
+            }
+        }
+        return failures.isEmpty() ? null : failures.get(0);
+    }
+
+    private static boolean isWorthPrinting(TestResult test) {
+        return test.verdict() != Verdict.PASS || !test.detail().isEmpty();
     }
 
     private static String headline(TestResult test) {
@@ -188,7 +221,7 @@ public final class JunitCheck implements FailureWriter {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
             if (wanted.test(test)
-                    && (test.verdict() != Verdict.PASS || !test.detail().isEmpty())) {
+                    && isWorthPrinting(test)) {
                 lines.add(headline(test));
                 test.detail().lines().forEach(lines::add);
             }

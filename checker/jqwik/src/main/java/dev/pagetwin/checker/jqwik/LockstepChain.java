@@ -14,8 +14,15 @@ import net.jqwik.api.state.Transformer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One of jqwik's chains, with two additions: a divergence fails it, and {@link #run} ends by reading back and freeing
- * all pages.
+ * Wraps one of jqwik's action chains, whose state is a {@link Twin}: the specification and the implementation, stepped
+ * together. The wrapper adds two things:
+ *
+ * <ul>
+ *   <li>The chain fails as soon as the two sides disagree, which is called a divergence.
+ *   <li>{@link #run} ends with a cleanup that reads back and frees all pages, to reveal lost tags and leaks.
+ * </ul>
+ *
+ * <p>The wrapper also remembers how it has failed, because the user's property may catch or wrap the error.
  */
 final class LockstepChain implements ActionChain<Twin> {
     private final ActionChain<Twin> chain;
@@ -24,7 +31,7 @@ final class LockstepChain implements ActionChain<Twin> {
     private final Consumer<Twin> afterRun;
     private @Nullable DivergenceError divergence;
     private volatile @Nullable TryFailure failure;
-    private int invariants;
+    private int invariantCount;
     private volatile RunningState state = RunningState.NOT_RUN;
 
     /** @param afterRun gets the twin of a run that has passed or diverged */
@@ -69,7 +76,7 @@ final class LockstepChain implements ActionChain<Twin> {
             afterRun.accept(twin);
             return twin;
         } catch (AssertionError e) {
-            // jqwik makes a failure of all that an action throws.
+            // jqwik wraps whatever an action throws in an AssertionError, but a limit of pagetwin is no failure.
             if (e.getCause() instanceof Unsupported limit) {
                 throw limit;
             }
@@ -78,6 +85,10 @@ final class LockstepChain implements ActionChain<Twin> {
         }
     }
 
+    /**
+     * Returns the error for a failed run: a {@link DivergenceError} if the two sides disagree, or else the failure of
+     * the user's own action or invariant.
+     */
     private AssertionError explain(AssertionError thrown, Twin twin) {
         Divergence found = twin.divergence();
         if (found == null) {
@@ -88,6 +99,7 @@ final class LockstepChain implements ActionChain<Twin> {
         }
         List<String> actions = new ArrayList<>(transformations());
         if (chain.running() == RunningState.SUCCEEDED) {
+            // All of jqwik's actions have passed, so the divergence came in the cleanup.
             actions.add(MmActions.CLEANUP);
         }
         afterRun.accept(twin);
@@ -126,7 +138,7 @@ final class LockstepChain implements ActionChain<Twin> {
     @Override
     public ActionChain<Twin> withInvariant(@Nullable String label, Consumer<Twin> invariant) {
         requireNotRun("withInvariant");
-        int number = invariants++;
+        int number = invariantCount++;
         chain.withInvariant(label, twin -> {
             try {
                 invariant.accept(twin);

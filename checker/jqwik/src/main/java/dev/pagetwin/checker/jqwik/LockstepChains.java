@@ -65,7 +65,11 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public static final String PRESETS = "presets";
 
     final Design design;
-    final List<Preset> asked;
+
+    /** The presets that the user has named, or else the default ones. */
+    final List<Preset> requestedPresets;
+
+    /** The requested presets that apply to the design. */
     final List<Preset> presets;
 
     Predicate<Op> allowed = op -> true;
@@ -74,23 +78,29 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     int maxSteps = Integer.MAX_VALUE;
     boolean fullCoverage;
 
-    /** Each is an {@code OwnAction}. The javadoc is built without that class, so no field may have its type. */
+    /**
+     * The actions of {@link #withAction}, with their weights. Each is an {@code OwnAction}, but the field cannot have
+     * that type, because the published javadoc is built without that class.
+     */
     List<Tuple2<Integer, Action<Twin>>> ownActions = List.of();
 
+    /** Whether a search in the same test class judges the design's coverage, so that these chains need not. */
     boolean isBesideSearch;
+
+    /** Whether the user has restricted the operations with {@link #only}, {@link #without} or {@link #where}. */
     boolean isRestricted;
 
     /**
-     * Whether the design is one of pagetwin's own. Only those get bulk calls, which test our loops and not a user's
-     * hooks.
+     * Whether the design is one of pagetwin's own. Only those get calls on ranges of pages, which test the
+     * implementation's fast loops and not a user's hooks.
      */
     boolean isBuiltIn;
 
-    private LockstepChains(Design design, List<Preset> asked) {
+    private LockstepChains(Design design, List<Preset> requestedPresets) {
         this.compare = Designs.compare(design);
         this.design = design;
-        this.asked = asked;
-        this.presets = DesignPresets.applying(asked, design);
+        this.requestedPresets = requestedPresets;
+        this.presets = DesignPresets.applying(requestedPresets, design);
     }
 
     /**
@@ -115,7 +125,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      * @throws BadInput if the design cannot be created with these parameters, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, List<?> parameters, String... presets) {
-        return applying(load(design, parameters), presets);
+        return inPresets(load(design, parameters), presets);
     }
 
     /**
@@ -147,12 +157,12 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     static LockstepChains ofBuiltIn(Design design, String... presets) {
-        LockstepChains chains = applying(design, presets);
+        LockstepChains chains = inPresets(design, presets);
         chains.isBuiltIn = true;
         return chains;
     }
 
-    private static LockstepChains applying(Design design, String... names) {
+    private static LockstepChains inPresets(Design design, String... names) {
         return new LockstepChains(design, PresetSelection.of("preset", List.of(names)));
     }
 
@@ -259,7 +269,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** For a test that leaves it to the search of its {@link LockstepContract} to judge the coverage. */
+    /** Returns chains that do not judge the design's coverage, because {@link LockstepContract#searchAgrees} does. */
     LockstepChains besideSearch() {
         LockstepChains copy = copy();
         copy.isBesideSearch = true;
@@ -267,7 +277,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     private LockstepChains copy() {
-        LockstepChains copy = new LockstepChains(design, asked);
+        LockstepChains copy = new LockstepChains(design, requestedPresets);
         copy.ownActions = ownActions;
         copy.isBesideSearch = isBesideSearch;
         copy.isRestricted = isRestricted;
@@ -295,10 +305,15 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     /** Whether a preset has an operation of this kind that the restrictions allow. */
     boolean canTake(OpKind kind) {
-        return presets.stream()
-                .filter(preset -> preset.enables(kind))
-                .anyMatch(preset -> kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value)).stream()
-                        .anyMatch(allowed));
+        for (Preset preset : presets) {
+            if (preset.enables(kind)) {
+                List<Op> ops = kind.all(preset.bounds(), (arg, value) -> preset.enables(kind, arg, value));
+                if (ops.stream().anyMatch(allowed)) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     /**

@@ -44,8 +44,8 @@ public abstract class LockstepContract {
     static final List<String> SUFFIXES = List.of(Counterexamples.EXTENSION, StepFile.EXTENSION);
 
     /**
-     * The runs of the search. It begins with the replays, which count for its coverage. For hooks, they include each
-     * real size and all exhaustive runs.
+     * The default number of runs of {@link #searchAgrees}. The search begins by replaying the seeded bugs'
+     * counterexamples. For a user's design, this many runs include every machine of real size and all exhaustive runs.
      */
     private static final int DEFAULT_RUNS = 2_000;
 

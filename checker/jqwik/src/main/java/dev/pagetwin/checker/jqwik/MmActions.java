@@ -34,12 +34,17 @@ import net.jqwik.api.state.ChangeDetector;
 import net.jqwik.api.state.Transformer;
 
 /**
- * The state machine that jqwik runs on a {@link Twin}. An action looks at the specification's state, lets jqwik draw
- * what to do there, and takes one or more steps on both the specification and the implementation. A {@link Goal} gives
- * those steps, one for each state.
+ * The actions from which jqwik builds a chain. They run on a {@link Twin}: the specification and the implementation,
+ * stepped together.
  *
- * <p>jqwik shrinks a chain by removing actions. So each action can run in any state: a step that is no longer possible
- * is rejected by both sides. Arguments are not shrunk, since jqwik would then draw all later actions anew.
+ * <p>An action looks at the specification's state, lets jqwik draw what to do in that state, and returns a transformer,
+ * which is jqwik's name for the code that does it. The transformer follows a {@link Goal}: a function that gives the
+ * next step for a state, or null when it is done. A kernel call such as "swap out" takes several steps. An action may
+ * stop before the last one, so that later actions race with the unfinished call.
+ *
+ * <p>jqwik shrinks a chain by removing actions. So each action must be able to run in any state: a step that is no
+ * longer possible is rejected by both sides. Arguments are not shrunk, since jqwik would then draw all later actions
+ * anew.
  */
 final class MmActions {
     private static final int MAX_ACTIONS = 80;
@@ -48,25 +53,34 @@ final class MmActions {
     static final String CLEANUP = "read back and free all pages";
 
     private final Bounds bounds;
-    private final MmArbitraries draw;
+    private final MmArbitraries arbitraries;
     private final KernelGoals kernel;
     private final Predicate<Op> allowed;
     private final int maxSteps;
 
+    /** The address of a folio, and the number of steps to take on it. */
+    private record PartialWork(Address at, int steps) {}
+
+    /** The address of a folio to swap out, and the allocation that fails while its tags are saved. */
+    private record FailingSave(Address at, Op.Alloc failure) {}
+
     /**
-     * @param draw the arguments of single steps, which may come from a smaller machine than the preset's
+     * @param arbitraries the arguments of single steps, which may come from a smaller machine than the preset's
      * @param allowed the user's restriction, which holds for each step of an action
      * @param maxSteps the steps after which actions do nothing
      */
-    MmActions(Preset preset, MmArbitraries draw, Predicate<Op> allowed, int maxSteps) {
+    MmActions(Preset preset, MmArbitraries arbitraries, Predicate<Op> allowed, int maxSteps) {
         this.bounds = preset.bounds();
-        this.draw = draw;
+        this.arbitraries = arbitraries;
         this.kernel = new KernelGoals(bounds, allowed.and(op -> preset.enables(Ops.kindOf(op))));
         this.allowed = allowed;
         this.maxSteps = maxSteps;
     }
 
-    /** The chains that start from a twin of the preset. */
+    /**
+     * The chains that start from the twin that {@code boot} creates. The numbers are the relative weights of the
+     * actions.
+     */
     ActionChainArbitrary<Twin> chains(Supplier<Twin> boot) {
         return ActionChain.startWith(boot)
                 .withAction(30, singleStep())
@@ -78,10 +92,10 @@ final class MmActions {
                 .withAction(3, write())
                 .withAction(5, read())
                 .withAction(10, onFolio("swap out", kernel::swapOut))
-                .withAction(4, partly("swap out", kernel::swapOut))
+                .withAction(4, partlyOnFolio("swap out", kernel::swapOut))
                 .withAction(3, failingSwapOut())
                 .withAction(3, onFolio("migrate", kernel::migrate))
-                .withAction(5, partly("migrate", kernel::migrate))
+                .withAction(5, partlyOnFolio("migrate", kernel::migrate))
                 .withAction(3, onFolio("unmap for migration", kernel::freeze))
                 .withAction(5, swapoff())
                 .withAction(5, finishAllWork())
@@ -90,96 +104,107 @@ final class MmActions {
                 .improveShrinkingWith(KeepLaterActions::new);
     }
 
-    /** Many losses show only when a page is mapped again, and many leaks only when all memory is free. */
+    /**
+     * Reads back and frees all pages. Many lost tags show only when a page is mapped again, and many leaks only when
+     * all memory is free.
+     */
     void end(Twin twin) {
         Cleanup.end(resume(twin));
     }
 
     // ---- Any operation
 
-    /** A step leaves its call unfinished, so the next actions race with that call. */
+    /** Takes one enabled step. Its call stays unfinished, so the next actions race with that call. */
     private Action.Dependent<Twin> singleStep() {
-        return twin -> orNothing(
-                draw.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> only(op)));
+        return twin -> drawOrSkip(
+                arbitraries.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> justStep(op)));
     }
 
+    /** Takes one enabled step, and then finishes all unfinished calls. */
     private Action.Dependent<Twin> wholeCall() {
-        return twin -> orNothing(draw.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> whole(op)));
+        return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
     /** Another CPU uses a PTE in the middle of each step of a call. */
     private Action.Dependent<Twin> racingCall() {
-        return twin -> orNothing(
-                draw.racedOps(twin.machine()),
-                raced -> transformer(OpText.brief(raced), () -> withRace(whole(raced.alone()), raced.race())));
+        return twin -> drawOrSkip(
+                arbitraries.racedOps(twin.machine()),
+                raced -> transformer(OpText.brief(raced), () -> withRace(wholeCallFrom(raced.alone()), raced.race())));
     }
 
     /** For a design with a trylock: another CPU holds that lock in each step of a call. */
     Action.Dependent<Twin> callWithBusyLock() {
-        return twin -> orNothing(
-                draw.opsWithBusyLock(twin.machine()),
-                raced -> transformer(OpText.brief(raced), () -> withRace(whole(raced.alone()), raced.race())));
-    }
-
-    /** The implementation must reject what the specification rejects. */
-    private Action.Dependent<Twin> rejectedStep(int minInterest) {
-        return twin -> orNothing(
-                draw.rejectedOps(twin.machine(), minInterest),
-                op -> transformer("try " + OpText.brief(op), () -> only(op)));
-    }
-
-    // ---- What single steps seldom get done
-
-    private Action.Dependent<Twin> tag() {
-        return twin -> orNothing(draw.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
-    }
-
-    private Action.Dependent<Twin> write() {
-        return twin -> orNothing(draw.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
-    }
-
-    private Action.Dependent<Twin> read() {
-        return twin -> orNothing(draw.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
-    }
-
-    private Transformer<Twin> afterFaults(Access access, boolean write) {
-        return transformer(
-                "fault and " + OpText.brief(access.op()),
-                () -> kernel.access(access.mm(), access.va(), write).then(only(access.op())));
-    }
-
-    private Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
-        return twin -> orNothing(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
-    }
-
-    /** The work stops half-way, so the next actions race with its later steps. */
-    private Action.Dependent<Twin> partly(String name, Function<Pfn, Goal> work) {
-        Arbitrary<Integer> steps = Arbitraries.of(2, 3, 4, 5, 6, 7);
-        return twin -> orNothing(
-                foliosFor(work, twin.machine())
-                        .map(addresses -> Combinators.combine(addresses, steps).as(Tuple::of)),
-                drawn -> workAt(
-                        drawn.get2() + " steps to " + name,
-                        drawn.get1(),
-                        page -> work.apply(page).firstSteps(drawn.get2())));
+        return twin -> drawOrSkip(
+                arbitraries.opsWithBusyLock(twin.machine()),
+                raced -> transformer(OpText.brief(raced), () -> withRace(wholeCallFrom(raced.alone()), raced.race())));
     }
 
     /**
-     * A single step fails all allocations or none. This action fails the nth, unless the design must allocate just as
-     * the reference does.
+     * Tries a step that the specification rejects. The implementation must reject it too.
+     *
+     * @param minInterest the lowest {@link Weights#interest} that the reason for the rejection may have
+     */
+    private Action.Dependent<Twin> rejectedStep(int minInterest) {
+        return twin -> drawOrSkip(
+                arbitraries.rejectedOps(twin.machine(), minInterest),
+                op -> transformer("try " + OpText.brief(op), () -> justStep(op)));
+    }
+
+    // ---- Longer sequences, which random single steps would seldom complete
+
+    private Action.Dependent<Twin> tag() {
+        return twin -> drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+    }
+
+    private Action.Dependent<Twin> write() {
+        return twin -> drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+    }
+
+    private Action.Dependent<Twin> read() {
+        return twin -> drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
+    }
+
+    /** Takes the page faults that an access needs, and then makes the access. */
+    private Transformer<Twin> afterFaults(Access access, boolean write) {
+        return transformer(
+                "fault and " + OpText.brief(access.op()),
+                () -> kernel.access(access.mm(), access.va(), write).then(justStep(access.op())));
+    }
+
+    /** Does all of some work, such as a swap-out, on a random mapped folio. */
+    private Action.Dependent<Twin> onFolio(String name, Function<Pfn, Goal> work) {
+        return twin -> drawOrSkip(foliosFor(work, twin.machine()), at -> workAt(name, at, work));
+    }
+
+    /** Does only the first few steps of some work on a folio, so that the next actions race with its later steps. */
+    private Action.Dependent<Twin> partlyOnFolio(String name, Function<Pfn, Goal> work) {
+        Arbitrary<Integer> stepCounts = Arbitraries.of(2, 3, 4, 5, 6, 7);
+        return twin -> drawOrSkip(
+                foliosFor(work, twin.machine())
+                        .map(addresses -> Combinators.combine(addresses, stepCounts).as(PartialWork::new)),
+                partial -> workAt(
+                        partial.steps() + " steps to " + name,
+                        partial.at(),
+                        page -> work.apply(page).firstSteps(partial.steps())));
+    }
+
+    /**
+     * Swaps out a folio while the nth allocation for its saved tags fails. A single step can only fail all allocations
+     * or none. The action is left out if the design must allocate exactly as the reference does.
      */
     private Action.Dependent<Twin> failingSwapOut() {
-        return twin -> orNothing(
+        return twin -> drawOrSkip(
                 foliosFor(kernel::swapOut, twin.machine())
                         .filter(addresses -> twin.comparison().refines())
                         .map(addresses -> Combinators.combine(addresses, MmArbitraries.failingAllocations())
-                                .as(Tuple::of)),
-                drawn -> workAt(
-                        "swap out tagalloc=" + drawn.get2(),
-                        drawn.get1(),
-                        page -> withFailure(kernel.swapOut(page), drawn.get2())));
+                                .as(FailingSave::new)),
+                save -> workAt(
+                        "swap out tagalloc=" + save.failure(),
+                        save.at(),
+                        page -> withFailure(kernel.swapOut(page), save.failure())));
     }
 
+    /** The addresses that map a folio on which the work has a step to take, or empty if there are none. */
     private static Optional<Arbitrary<Address>> foliosFor(Function<Pfn, Goal> work, Machine m) {
         return MmArbitraries.addresses(m, at -> atFolio(m, at, work).next(m) != null);
     }
@@ -189,6 +214,7 @@ final class MmActions {
         return Transformer.mutate(name + " " + text(at), twin -> resume(twin).reach(atFolio(twin.machine(), at, work)));
     }
 
+    /** The goal of the work for the folio that is mapped at an address. If none is mapped, there is nothing to do. */
     private static Goal atFolio(Machine m, Address at, Function<Pfn, Goal> work) {
         Pfn page = m.alive(at.mm()) ? m.mm(at.mm()).page(at.va()) : null;
         return page == null ? Goal.REACHED : work.apply(m.head(page));
@@ -197,7 +223,7 @@ final class MmActions {
     private Action.Dependent<Twin> swapoff() {
         return twin -> {
             Machine m = twin.machine();
-            return orNothing(
+            return drawOrSkip(
                     MmArbitraries.addresses(
                             m, at -> kernel.swapoff(at.mm(), at.va()).next(m) != null),
                     at -> transformer("swapoff and unuse " + text(at), () -> kernel.swapoff(at.mm(), at.va())));
@@ -215,25 +241,28 @@ final class MmActions {
 
     /** Adds the {@link RangeActions}, which run the fast loops. */
     ActionChainArbitrary<Twin> withCallsOnRanges(ActionChainArbitrary<Twin> chains) {
-        return new RangeActions(bounds, call -> transformer(OpText.brief(call), () -> only(call))).addTo(chains);
+        return new RangeActions(bounds, call -> transformer(OpText.brief(call), () -> justStep(call))).addTo(chains);
     }
 
     /** The implementation saves its state and restores it, as it does in an exhaustive search. */
     Action<Twin> snapshot() {
-        return Action.just(transformer("save and restore the state", () -> only(new Bulk.Snapshot())));
+        return Action.just(transformer("save and restore the state", () -> justStep(new Bulk.Snapshot())));
     }
 
     // ---- From goals to jqwik's transformers
 
-    private Goal whole(Op first) {
-        return only(first).then(kernel.finish());
+    /** A goal that takes the given step, and then finishes all unfinished calls. */
+    private Goal wholeCallFrom(Op first) {
+        return justStep(first).then(kernel.finish());
     }
 
-    private static Goal only(Op op) {
+    /** A goal that takes just this step. */
+    private static Goal justStep(Op op) {
         Goal always = m -> op;
         return always.once();
     }
 
+    /** Adds the race to each step of the goal in which it is possible. */
     private static Goal withRace(Goal goal, Race race) {
         return m -> {
             Op op = goal.next(m);
@@ -241,6 +270,9 @@ final class MmActions {
         };
     }
 
+    /**
+     * Injects the allocation failure into each step of the goal that saves tags, if the specification allows it there.
+     */
     private static Goal withFailure(Goal goal, Op.Alloc failing) {
         return m -> {
             Op op = goal.next(m);
@@ -260,8 +292,10 @@ final class MmActions {
         return new LiveRun(twin).restrictedTo(allowed).limitedTo(maxSteps);
     }
 
-    /** If there is no choice in this state, jqwik draws another action. */
-    private static <T> Arbitrary<Transformer<Twin>> orNothing(
+    /**
+     * Turns each choice into a transformer. Without any choice, the result is a no-op, and jqwik draws another action.
+     */
+    private static <T> Arbitrary<Transformer<Twin>> drawOrSkip(
             Optional<Arbitrary<T>> choices, Function<T, Transformer<Twin>> action) {
         return choices.map(choice -> choice.map(action).dontShrink()).orElse(Arbitraries.just(Transformer.noop()));
     }

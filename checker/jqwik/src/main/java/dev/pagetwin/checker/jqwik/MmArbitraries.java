@@ -37,29 +37,31 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.Tuple.Tuple2;
 
 /**
- * What jqwik draws for {@link MmActions}: the machine, and the arguments that fit a state. A result is empty if the
- * state offers no choice.
+ * The random generators, which jqwik calls arbitraries, behind {@link MmActions}. They draw the machine of a chain, and
+ * operations and addresses that fit the current state. A method returns an empty {@code Optional} if the state offers
+ * nothing to draw. An operation is enabled if the specification's guard accepts it.
  *
- * <p>A draw that depends on another would use {@link Arbitrary#flatMap}. But that works only in jqwik's own threads,
- * and a chain must also run in the watchdog's, or from {@code sample()}.
+ * <p>Dependent draws avoid {@link Arbitrary#flatMap}, which works only in jqwik's own threads. A chain must also run in
+ * the watchdog's thread, or from {@code sample()}.
  */
 final class MmArbitraries {
     /** The ratio of an operation's weight to that of its injected failures, such as a failed allocation. */
     private static final int SUCCESSES_PER_FAILURE = 5;
 
-    /** A race comes before one of the step's first few accesses to the PTE. Few steps make more. */
+    /** A racing access is placed before one of a step's first so many accesses to the PTE. Few steps make more. */
     private static final int MAX_PTE_ACCESSES = 4;
 
-    /** Each preset has this weight. Each operation adds as much again, divided among the small presets that have it. */
+    /** The base weight of a preset. See {@link #presets}. */
     private static final int PRESET_WEIGHT = 100;
 
-    /** The operations of each preset. All designs share them, since they take long to list. */
+    /** Caches all operations of each preset, with one inner list for each kind. Listing them is slow. */
     private static final Map<Preset, List<List<Op>>> ALPHABETS = new ConcurrentHashMap<>();
 
     private final boolean hasRaces;
 
     /**
-     * Each kind of operation with its weight and all its arguments. The injected failures of a kind are listed apart.
+     * The operations to draw from, in groups with a weight each. A kind of operation has up to two groups: its ordinary
+     * operations, and those that inject a failure.
      */
     private final List<Tuple2<Integer, List<Op>>> kinds = new ArrayList<>();
 
@@ -81,10 +83,12 @@ final class MmArbitraries {
     }
 
     /**
-     * A small preset with a rare operation comes up more often, and for a store of saved tags so does one that swaps.
+     * Draws a preset. Each starts with the same weight. Each operation then adds that weight once more, divided among
+     * the small presets that have the operation, so that rare operations come up often enough. If the design is a store
+     * of saved tags, presets that swap count double.
      */
     static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
-        Map<String, Long> smallPresetsWith = presets.stream()
+        Map<String, Long> smallPresetsByOperation = presets.stream()
                 .filter(Preset::isTiny)
                 .flatMap(preset -> preset.operations().stream())
                 .collect(Collectors.groupingBy(Function.identity(), Collectors.counting()));
@@ -93,10 +97,13 @@ final class MmArbitraries {
             long weight = PRESET_WEIGHT;
             if (preset.isTiny()) {
                 weight += preset.operations().stream()
-                        .mapToLong(name -> PRESET_WEIGHT / smallPresetsWith.getOrDefault(name, 1L))
+                        .mapToLong(name -> PRESET_WEIGHT / smallPresetsByOperation.getOrDefault(name, 1L))
                         .sum();
             }
-            weighted.add(Tuple.of((int) (design.isStore() && preset.swapsOut() ? 2 * weight : weight), preset));
+            if (design.isStore() && preset.swapsOut()) {
+                weight *= 2;
+            }
+            weighted.add(Tuple.of((int) weight, preset));
         }
         return Arbitraries.frequency(weighted);
     }
@@ -147,12 +154,14 @@ final class MmArbitraries {
     Optional<Arbitrary<Raced>> racedOps(Machine m) {
         Optional<Arbitrary<Address>> present =
                 addresses(m, at -> hasRaces && m.mm(at.mm()).present(at.va()) != null);
-        // The moment before a write comes after every read on which that write rests, and so finds the most.
+        if (present.isEmpty()) {
+            return Optional.empty();
+        }
+        // A race just before a write finds the most bugs: it makes every earlier read of the PTE stale.
         Arbitrary<Boolean> beforeWrite = Arbitraries.frequency(Tuple.of(3, true), Tuple.of(1, false));
-        return present.map(addresses -> Combinators.combine(addresses, beforeWrite, between(1, MAX_PTE_ACCESSES))
-                        .as((at, isWrite, number) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isWrite, number)))
-                .flatMap(races ->
-                        enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new)));
+        Arbitrary<PteRace> races = Combinators.combine(present.get(), beforeWrite, between(1, MAX_PTE_ACCESSES))
+                .as((at, isWrite, number) -> new PteRace(accessTo(m, at), at.mm(), at.va(), isWrite, number));
+        return enabledOps(m).map(ops -> Combinators.combine(ops, races).as(Raced::new));
     }
 
     /** An enabled operation, in which the first or the second trylock fails. */
@@ -162,7 +171,10 @@ final class MmArbitraries {
                         .as((op, number) -> new Raced(op, new LockRace(number))));
     }
 
-    /** Hardware makes a clean PTE dirty, and an old one young. Any other PTE can only be read, by GUP-fast. */
+    /**
+     * Chooses the other CPU's access so that it changes the PTE if possible: a store makes a clean PTE dirty, and a
+     * load makes an old one young. For any other PTE, the access is a read by GUP-fast.
+     */
     private static RacingAccess accessTo(Machine m, Address at) {
         Pte.Present pte = m.mm(at.mm()).presentAt(at.va());
         if (pte.prot().writable() && !pte.dirty()) {
@@ -171,7 +183,10 @@ final class MmArbitraries {
         return pte.age() == AccessFlag.YOUNG ? RacingAccess.GUP : RacingAccess.LOAD;
     }
 
-    /** A store of one tag, or the tags of a whole page as a heap has them. */
+    /**
+     * Draws a store of tags to a writable MTE mapping: either one tag, or tags for a whole page as a heap allocator
+     * sets them. The tag is not 0 if the machine has another.
+     */
     Optional<Arbitrary<Access>> tagStores(Machine m) {
         Arbitrary<Integer> granules = between(0, m.bounds().granules() - 1);
         Arbitrary<Integer> tags =
@@ -185,19 +200,20 @@ final class MmArbitraries {
                                         : new Stg(at.mm(), at.va(), granule, tag))));
     }
 
-    /** A store of the highest value, which differs from that of a new page if any does. */
+    /** Draws a store of data. The value is the highest one, so that it differs from the zero of a new page. */
     Optional<Arbitrary<Access>> dataStores(Machine m) {
         return addresses(m, at -> vma(m, at).prot().writable())
                 .map(addresses -> addresses.map(
                         at -> access(at, new Store(at.mm(), at.va(), m.bounds().data() - 1))));
     }
 
+    /** Draws a load from a readable address that has no present PTE. */
     Optional<Arbitrary<Access>> faultingLoads(Machine m) {
         return addresses(m, at -> vma(m, at).prot().readable() && m.mm(at.mm()).present(at.va()) == null)
                 .map(addresses -> addresses.map(at -> access(at, new Load(at.mm(), at.va()))));
     }
 
-    /** One of the first allocations of a save fails, alone or with all later ones. */
+    /** Draws which of the first four allocations for saved tags fails, and whether all later ones fail too. */
     static Arbitrary<Op.Alloc> failingAllocations() {
         return Combinators.combine(Arbitraries.of(1, 2, 3, 4), Arbitraries.of(true, false))
                 .as(Op.Alloc::new);

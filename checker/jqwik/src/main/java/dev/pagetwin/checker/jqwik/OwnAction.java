@@ -19,16 +19,17 @@ abstract class OwnAction implements Action<Twin> {
     }
 
     /**
-     * Keeps the kind of the action, by which jqwik shrinks it.
+     * Wraps an action. The wrapper is state-dependent or independent just as the action is, since jqwik shrinks the two
+     * kinds differently.
      *
      * @throws BadInput if the action is of neither kind
      */
     static OwnAction of(String name, Action<Twin> action) {
         if (action instanceof Action.Dependent<Twin> dependent) {
-            return new OfState(name, dependent);
+            return new DependentAction(name, dependent);
         }
         if (action instanceof Action.Independent<Twin> independent) {
-            return new OfAnyState(name, independent);
+            return new IndependentAction(name, independent);
         }
         throw new BadInput("withAction: found a plain Action, expected an Action.Dependent or an Action.Independent");
     }
@@ -46,7 +47,7 @@ abstract class OwnAction implements Action<Twin> {
         return action.precondition(twin);
     }
 
-    /** jqwik applies each transformer that it draws, except {@link Transformer#noop}. */
+    /** Counts a drawn transformer as a run: jqwik applies each one that it draws, except {@link Transformer#noop}. */
     Transformer<Twin> count(Transformer<Twin> drawn) {
         if (!drawn.equals(Transformer.noop())) {
             runs.incrementAndGet();
@@ -54,10 +55,10 @@ abstract class OwnAction implements Action<Twin> {
         return drawn;
     }
 
-    private static final class OfState extends OwnAction implements Action.Dependent<Twin> {
+    private static final class DependentAction extends OwnAction implements Action.Dependent<Twin> {
         private final Action.Dependent<Twin> dependent;
 
-        OfState(String name, Action.Dependent<Twin> dependent) {
+        DependentAction(String name, Action.Dependent<Twin> dependent) {
             super(name, dependent);
             this.dependent = dependent;
         }
@@ -68,10 +69,10 @@ abstract class OwnAction implements Action<Twin> {
         }
     }
 
-    private static final class OfAnyState extends OwnAction implements Action.Independent<Twin> {
+    private static final class IndependentAction extends OwnAction implements Action.Independent<Twin> {
         private final Action.Independent<Twin> independent;
 
-        OfAnyState(String name, Action.Independent<Twin> independent) {
+        IndependentAction(String name, Action.Independent<Twin> independent) {
             super(name, independent);
             this.independent = independent;
         }

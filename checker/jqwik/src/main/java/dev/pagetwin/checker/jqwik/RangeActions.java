@@ -36,9 +36,12 @@ final class RangeActions {
     private static final Arbitrary<Prot> MOSTLY_WRITABLE =
             Arbitraries.frequency(Tuple.of(4, Prot.RW), Tuple.of(1, Prot.RO), Tuple.of(1, Prot.NONE));
 
-    /** These weights are relative to that of a range which begins where its call has nothing to do. */
+    /**
+     * The weight of a range in which the call has work at every page. A range that begins without work has weight 1.
+     */
     private static final int WEIGHT_OF_USEFUL_RANGE = 100;
 
+    /** The weight of a range that begins with work, and may run on beyond it. */
     private static final int WEIGHT_OF_OVERLONG_RANGE = 40;
 
     private final Bounds bounds;
@@ -167,17 +170,22 @@ final class RangeActions {
         return pages;
     }
 
+    /** Draws a matching process, or any process if none matches. */
     private Arbitrary<MmId> processes(Predicate<MmId> wanted) {
         List<MmId> matching = bounds.mmIds().stream().filter(wanted).toList();
         return Arbitraries.of(matching.isEmpty() ? bounds.mmIds() : matching);
     }
 
+    /** Draws a free frame, or any frame if none is free. */
     private Arbitrary<Pfn> frames(Machine m) {
         List<Pfn> free = bounds.pfns().stream().filter(m::free).toList();
         return mostlyFirst(free.isEmpty() ? bounds.pfns() : free);
     }
 
-    /** Taking the first id reuses frames and slots, which may still hold the tags of their last owner. */
+    /**
+     * Draws the first id half of the time, and otherwise any. So frames and slots are often reused while they still
+     * hold the tags of their last owner.
+     */
     private static <T> Arbitrary<T> mostlyFirst(List<T> ids) {
         return below(2 * ids.size()).map(index -> ids.get(index < ids.size() ? index : 0));
     }

@@ -13,12 +13,16 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChain.RunningState;
 
 /**
- * Lets the session after a failure begin with the shrunk chain. jqwik finds that sample again by repeating its
- * shrinking, but without running anything, and a chain has no actions to remove until it has run. So this class runs
- * it.
+ * Makes a chain shrinkable even if it has not run yet.
+ *
+ * <p>After a failure, jqwik begins the next test session with the shrunk chain. It rebuilds that chain from the seed by
+ * repeating its shrinking steps, without running the property. But a chain draws its actions only while it runs, so
+ * there would be none to remove. This wrapper therefore runs the chain itself before it shrinks it.
  */
 final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     private final Shrinkable<LockstepChain> chain;
+
+    /** Every instance of the chain that was handed out, to tell later whether one has run. */
     private final List<LockstepChain> values = new CopyOnWriteArrayList<>();
 
     RerunnableChain(Shrinkable<LockstepChain> chain) {
@@ -33,7 +37,8 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     }
 
     /**
-     * A chain that is still running has hung, or has met a limit of pagetwin. A shorter one would only do that again.
+     * Offers shorter chains. There are none for a chain that is still marked as running: it has hung or has met a limit
+     * of pagetwin, and a shorter one would only do that again.
      */
     @Override
     public Stream<Shrinkable<ActionChain<Twin>>> shrink() {
@@ -43,8 +48,9 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
     }
 
     /**
-     * jqwik's own candidates, in an order that needs far fewer runs. It offers first the chain without its end, then
-     * those that draw their later actions anew, which seldom fail, and last those without one action.
+     * Reorders jqwik's candidates so that shrinking needs far fewer runs. jqwik offers (1) the chain without its end,
+     * (2) chains that draw their later actions anew, which seldom fail, and (3) chains without one action. This method
+     * keeps the first candidate first and reverses the rest, so that (3) comes before (2).
      */
     private Stream<Shrinkable<LockstepChain>> candidates() {
         List<Shrinkable<LockstepChain>> candidates =
@@ -54,7 +60,10 @@ final class RerunnableChain implements Shrinkable<ActionChain<Twin>> {
         return candidates.stream();
     }
 
-    /** After a fix, the same choices would lead to another chain. Without any, jqwik warns and draws other chains. */
+    /**
+     * Runs the chain, and tells whether it still fails. Once the bug is fixed, the recorded shrinking steps would lead
+     * to an unrelated chain. No candidates are offered then, so jqwik warns and draws new chains.
+     */
     private boolean stillDiverges() {
         try {
             Watchdog.watch(chain.value()::run);

@@ -32,7 +32,7 @@ public final class SeedHook implements AroundPropertyHook {
         Optional<String> seed = TestOptions.seed().map(String::valueOf);
         if (attributes.seed().isEmpty()) {
             attributes.setSeed(seed.orElseGet(() -> seedOfJqwik(attributes, property)));
-            // A project may forbid seeds in its sources. This one is in none.
+            // A project may tell jqwik to reject seeds that are fixed in its sources. This seed is not one of those.
             attributes.setWhenFixedSeed(FixedSeedMode.ALLOW);
         }
         attributes.seed().ifPresent(chosen -> TestLine.begin(context.label() + ", seed " + chosen));
@@ -51,8 +51,9 @@ public final class SeedHook implements AroundPropertyHook {
     }
 
     /**
-     * jqwik tells its seed only after a run, so this runs the property with no tries. A seed of our own would not do:
-     * after a failure, jqwik begins with the shrunk chain only if the seed is still that of the failure.
+     * Finds out which seed jqwik would choose. jqwik reveals its seed only after a run, so this runs the property with
+     * zero tries. A seed of our own would not do: after a failure, jqwik begins with the shrunk chain only if the seed
+     * is still that of the failure.
      */
     @SuppressWarnings("nullness:argument") // setTries(null) restores jqwik's default.
     private static String seedOfJqwik(PropertyAttributes attributes, PropertyExecutor property) {

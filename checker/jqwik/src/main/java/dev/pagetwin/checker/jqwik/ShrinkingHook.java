@@ -18,19 +18,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Adds two rules to jqwik's shrinking of a property that runs chains. jqwik loads this class as a service, so a test
- * need not name it.
+ * Adds two rules to jqwik's shrinking of a property that runs chains. A try is one execution of the property, whether
+ * on a new sample or on a shrunk candidate. jqwik loads this class as a service, so a test need not name it.
  *
  * <ul>
- *   <li>Shrinking keeps the failure. jqwik compares only an error's class and its line in the property, which all
- *       failures of a chain share. So a candidate that fails in another way passes here.
- *   <li>Nothing runs after the property has ended. When its time for shrinking is up, jqwik gives the verdict, but
- *       leaves the thread that shrinks running. So the end waits for the current try, and later ones are refused.
+ *   <li>Shrinking must keep the same failure. jqwik compares only an error's class and its line in the property, which
+ *       are equal for all failures of a chain. So this hook reports a candidate that fails in another way as passed.
+ *   <li>Nothing may run after the property has ended. When its time for shrinking is up, jqwik gives the verdict, but
+ *       leaves the shrinking thread running. So this hook waits for the current try, and refuses later ones.
  * </ul>
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
 public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
-    /** The running properties, by their test instance. A store of jqwik's cannot tell a late try of the end. */
+    /**
+     * The running properties, by their test instance. A try that finds no entry knows that its property has ended,
+     * which jqwik's own {@code Store} could not tell it.
+     */
     private static final Map<Object, Tries> RUNNING = Collections.synchronizedMap(new IdentityHashMap<>());
 
     @Override
@@ -79,11 +82,14 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
                 firstFailure = failure;
                 shrinksChains = true;
             }
-            // Not "invalid": jqwik would go on to shrink such a candidate too.
+            // Another failure counts as a pass. If it counted as invalid, jqwik would go on to shrink the candidate.
             return failure.equals(firstFailure) ? result : TryExecutionResult.satisfied();
         }
 
-        /** jqwik turns what a user's hook throws into a result only outside all hooks. */
+        /**
+         * Executes a try, and turns an exception from a user's hook into a result. jqwik would do that only outside all
+         * hooks, where this class could not compare the failure.
+         */
         private static TryExecutionResult execute(TryExecutor aTry, List<Object> parameters) {
             try {
                 return aTry.execute(parameters);
@@ -101,7 +107,7 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
             }
         }
 
-        /** A try holds the monitor while it runs. */
+        /** Blocks until the current try has ended, since {@link #run} holds the same monitor. */
         private synchronized void awaitCurrentTry() {
             shrinksChains = false;
         }

@@ -9,7 +9,7 @@ import net.jqwik.api.ForAll;
 
 /** Tells pagetwin's tests from the other tests of a project, which its hooks leave alone. */
 final class TestMethods {
-    private static final Pattern NAMES_TWIN = Pattern.compile(Pattern.quote(Twin.class.getName()) + "\\b");
+    private static final Pattern TWIN_TYPE_NAME = Pattern.compile(Pattern.quote(Twin.class.getName()) + "\\b");
 
     private TestMethods() {}
 
@@ -23,7 +23,7 @@ final class TestMethods {
         return Stream.of(test.getParameters())
                 .filter(parameter -> parameter.isAnnotationPresent(ForAll.class))
                 .map(parameter -> parameter.getParameterizedType().getTypeName())
-                .anyMatch(type -> NAMES_TWIN.matcher(type).find());
+                .anyMatch(type -> TWIN_TYPE_NAME.matcher(type).find());
     }
 
     /** Whether a parameter is the seed of a search by pagetwin's own engine. */

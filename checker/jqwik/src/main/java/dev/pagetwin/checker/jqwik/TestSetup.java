@@ -24,12 +24,26 @@ import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 
-/** Turns the settings of a {@link LockstepChains} into jqwik's chains, or into runs of pagetwin's engine. */
+/**
+ * Turns the settings of a {@link LockstepChains} into jqwik's chains, or into runs of pagetwin's own engine. Either
+ * way, it first tells the {@link ChainStatistics} what the test must cover, and what it leaves untested.
+ *
+ * <p>A bulk call is a whole call on a range of pages ({@link RangeActions}). A wide machine is a preset's machine,
+ * enlarged to have room for such ranges ({@link WideMachines}).
+ */
 record TestSetup(LockstepChains settings) {
     /** The share of the chains that run on a wide machine, where they can. */
     private static final int PERCENT_WIDE = 40;
 
-    /** @throws BadInput if the restrictions leave no operation */
+    // The weights of the optional actions, relative to those in MmActions.chains.
+    private static final int SNAPSHOT_WEIGHT = 4;
+    private static final int BUSY_LOCK_WEIGHT = 16;
+
+    /**
+     * Returns a generator that draws a preset, then a machine for the preset, and then a chain on that machine.
+     *
+     * @throws BadInput if the restrictions leave no operation
+     */
     RandomGenerator<ActionChain<Twin>> generator(int genSize) {
         ChainStatistics statistics = prepareStatistics();
         if (!settings.isBesideSearch) {
@@ -40,17 +54,17 @@ record TestSetup(LockstepChains settings) {
         }
         RandomGenerator<Preset> anyPreset =
                 MmArbitraries.presets(settings.presets, settings.design).generator(genSize);
-        Map<Preset, MmArbitraries> draws = new ConcurrentHashMap<>();
-        // Not flatMap: jqwik never shrinks a chain behind that.
+        Map<Preset, MmArbitraries> arbitrariesByPreset = new ConcurrentHashMap<>();
+        // The draws are nested by hand, because jqwik never shrinks a chain that comes from flatMap.
         return random -> {
             Preset preset = anyPreset.next(random).value();
             boolean isWide = makesBulkCalls() && WideMachines.canWiden(preset) && random.nextInt(100) < PERCENT_WIDE;
             Arbitrary<Preset> machines =
                     isWide ? WideMachines.of(preset, settings.design) : MmArbitraries.variants(preset, settings.design);
             Preset machine = machines.generator(genSize).next(random).value();
-            MmArbitraries draw = draws.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
+            MmArbitraries arbitraries = arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
             MmActions actions =
-                    new MmActions(preset.withBounds(machine.bounds()), draw, settings.allowed, settings.maxSteps);
+                    new MmActions(preset.withBounds(machine.bounds()), arbitraries, settings.allowed, settings.maxSteps);
             return new RerunnableChain(chains(machine, isWide, actions, statistics)
                     .generator(genSize)
                     .next(random));
@@ -62,9 +76,10 @@ record TestSetup(LockstepChains settings) {
         return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
     }
 
+    /** The chains on one machine: the standard actions, the optional ones that apply, and the user's own. */
     private Arbitrary<LockstepChain> chains(
             Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
-        // Only the first run counts. The later ones belong to its shrinking.
+        // jqwik boots a new twin each time it reruns the chain to shrink it. The statistics count only the first run.
         AtomicInteger boots = new AtomicInteger();
         ActionChainArbitrary<Twin> chains = actions.chains(() -> new Twin(
                 machine.bounds(),
@@ -75,10 +90,10 @@ record TestSetup(LockstepChains settings) {
             chains = actions.withCallsOnRanges(chains);
         }
         if (makesBulkCalls()) {
-            chains = chains.withAction(4, actions.snapshot());
+            chains = chains.withAction(SNAPSHOT_WEIGHT, actions.snapshot());
         }
         if (settings.design.triesLocks()) {
-            chains = chains.withAction(16, actions.callWithBusyLock());
+            chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
         }
         for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
             chains = chains.withAction(own.get1(), own.get2());
@@ -98,7 +113,7 @@ record TestSetup(LockstepChains settings) {
         return new RunSchedule(
                 settings.design,
                 settings.compare,
-                settings.asked,
+                settings.requestedPresets,
                 hasNamedPresets() ? List.of() : SeededBugRun.committed());
     }
 
@@ -109,9 +124,10 @@ record TestSetup(LockstepChains settings) {
     }
 
     private boolean hasNamedPresets() {
-        return !settings.asked.equals(Presets.forRandomTests());
+        return !settings.requestedPresets.equals(Presets.forRandomTests());
     }
 
+    /** Records in the property's statistics what the test must cover, and what it leaves out. */
     private ChainStatistics prepareStatistics() {
         if (Ops.KINDS.stream().noneMatch(settings::canTake)) {
             throw new BadInput("the restrictions allow no operation");
@@ -124,7 +140,7 @@ record TestSetup(LockstepChains settings) {
         if (!settings.isBesideSearch) {
             statistics.judge(settings.design);
             statistics.addUntested(Scope.LINUX);
-            for (String reason : DesignPresets.skipReasons(settings.asked, settings.design)) {
+            for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
                 // What a built-in design lacks is no gap in its test, unless the test has asked for it.
                 if (hasNamedPresets() || settings.design instanceof UserDesign) {
                     statistics.addUntested(Scope.skippedRuns(reason));
@@ -132,7 +148,7 @@ record TestSetup(LockstepChains settings) {
                     statistics.addInventory(Scope.skippedRuns(reason));
                 }
             }
-            DesignPresets.notes(settings.asked, settings.design).forEach(statistics::addInventory);
+            DesignPresets.notes(settings.requestedPresets, settings.design).forEach(statistics::addInventory);
             if (settings.fullCoverage) {
                 statistics.require(
                         hasNamedPresets() ? settings.presets : List.of(),

@@ -7,26 +7,36 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** How a try has failed. Two tries have the same failure if these are equal. */
+/**
+ * Identifies how a try, one execution of a property, has failed. {@link ShrinkingHook} accepts a shrunk candidate only
+ * if its {@code TryFailure} equals that of the first failing try.
+ */
 sealed interface TryFailure {
     /**
      * The design and the specification disagree.
      *
-     * @param inCleanup whether only the cleanup at the chain's end shows that. The cleanup frees every page, so without
-     *     this jqwik would remove the very munmap that leaks
+     * @param inCleanup whether the disagreement shows only in the cleanup at the chain's end. The cleanup frees every
+     *     page, so without this distinction jqwik could remove the munmap that leaks, and still see the same leak
      */
     record Diverged(FailureIdentity identity, boolean inCleanup) implements TryFailure {}
 
     /** One of the user's invariants is broken. They are numbered as they were added, since a label is optional. */
     record BrokenInvariant(int number, TryFailure error) implements TryFailure {}
 
-    /** Other code has thrown, such as a user's action. Its place is the stack, from there to jqwik or the chain. */
+    /**
+     * Other code has thrown, such as a user's action.
+     *
+     * @param place the stack frames from the throw up to jqwik or the chain, each as "class:line"
+     */
     record Threw(String type, List<String> place) implements TryFailure {}
 
     /** The property has returned false. */
     record ReturnedFalse() implements TryFailure {}
 
-    /** Asks the chains first, since an assertion library may have kept only the text of their error. */
+    /**
+     * The failure of a try. A chain among the parameters is asked first, since an assertion library may have kept only
+     * the text of its error.
+     */
     static TryFailure of(@Nullable Throwable thrown, List<Object> parameters) {
         for (Object parameter : parameters) {
             TryFailure failure = parameter instanceof LockstepChain chain ? chain.failure() : null;

@@ -22,7 +22,11 @@ import org.junit.platform.commons.annotation.Testable;
 import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Finds the methods and annotations of a test class that jqwik skips or ignores, while the build passes. */
+/**
+ * Finds mistakes in a test class that make jqwik silently skip a test or ignore an annotation, so that the build passes
+ * without having tested anything. Examples are a private {@code @Property}, or a {@code @BeforeEach} of JUnit Jupiter
+ * in a class that only jqwik runs. {@link UnrunHook} reports the problems.
+ */
 final class UnrunCode {
     private static final String JUPITER_ENGINE = "org.junit.jupiter.engine.JupiterTestEngine";
 

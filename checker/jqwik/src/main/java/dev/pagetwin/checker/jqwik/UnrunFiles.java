@@ -23,7 +23,14 @@ import net.jqwik.api.Disabled;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.junit.platform.commons.support.ReflectionSupport;
 
-/** Finds the counterexamples, step files and litmus tests of a project that none of its contracts runs. */
+/**
+ * Finds the counterexamples, step files and litmus tests of a user's project that no test runs, for example because
+ * they are in the wrong directory or have a mistyped suffix. {@link UnrunHook} reports them.
+ *
+ * <p>Such files are run by contracts: test classes that extend {@link LockstepContract} or implement
+ * {@link RunsLitmusTests}. This class asks each contract of the project for its directory, and looks for files that
+ * none of these directories covers.
+ */
 final class UnrunFiles {
     /** The names of the classes that Surefire runs by default. Gradle runs a class of any name. */
     private static final Pattern RUN_BY_MAVEN = Pattern.compile("Test.*|.*(Test|Tests|TestCase)");
@@ -64,15 +71,16 @@ final class UnrunFiles {
                 directories.add(new ContractDirectory(project.resolve(litmus.directory()), LITMUS_SUFFIXES));
             }
         }
-        return outside(directories, project);
+        return findUnrunFiles(directories, project);
     }
 
     /**
-     * Looks at each file below {@code src} that has one of our suffixes, and at every file in a directory for those.
+     * Returns a message for each kind of file that no contract runs. The candidates are the files below {@code src}
+     * that have one of pagetwin's suffixes, and all files in the default directories and in those of the contracts.
      */
-    private static List<String> outside(List<ContractDirectory> directories, Path project) {
+    private static List<String> findUnrunFiles(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
-        files.removeIf(file -> !hasAnyCase(file, LockstepContract.SUFFIXES) && !hasAnyCase(file, LITMUS_SUFFIXES));
+        files.removeIf(file -> !hasSuffixIgnoringCase(file, LockstepContract.SUFFIXES) && !hasSuffixIgnoringCase(file, LITMUS_SUFFIXES));
         files.addAll(filesBelow(project.resolve(LockstepContract.DEFAULT_COUNTEREXAMPLES)));
         files.addAll(filesBelow(project.resolve(RunsLitmusTests.DEFAULT_DIRECTORY)));
         directories.forEach(directory -> files.addAll(filesBelow(directory.path())));
@@ -91,6 +99,7 @@ final class UnrunFiles {
         return problems;
     }
 
+    /** Says what the user must do so that a test runs the file. */
     private static String advice(Path file) {
         if (JunitCheck.hasSuffix(file.toString(), LockstepContract.SUFFIXES)) {
             return "such a file needs a class whose name ends in Test and that extends LockstepContract, "
@@ -105,7 +114,7 @@ final class UnrunFiles {
         return "end a test's name in .cex, .steps or .litmus, and a note's in .md";
     }
 
-    private static boolean hasAnyCase(Path file, List<String> suffixes) {
+    private static boolean hasSuffixIgnoringCase(Path file, List<String> suffixes) {
         return JunitCheck.hasSuffix(file.toString().toLowerCase(Locale.ROOT), suffixes);
     }
 
@@ -141,6 +150,7 @@ final class UnrunFiles {
                 && !type.isAnnotationPresent(Disabled.class);
     }
 
+    /** The directory or jar from which a class was loaded. */
     private static URI rootOf(Class<?> type) {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL location = source == null ? null : source.getLocation();

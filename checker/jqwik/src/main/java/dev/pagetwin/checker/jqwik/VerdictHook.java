@@ -23,21 +23,22 @@ public final class VerdictHook implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(PropertyLifecycleContext context, PropertyExecutor property) {
         ChainStatistics statistics = ChainStatistics.ofProperty();
-        // The tests of a contract without a chain print their own verdicts.
-        AtomicBoolean reported = new AtomicBoolean(isCheckOfContract(context.targetMethod()));
+        // Whether pagetwin has reported the verdict, so that jqwik's report would only repeat it. The @Example tests of
+        // a contract always report their own.
+        AtomicBoolean verdictReported = new AtomicBoolean(printsOwnVerdict(context.targetMethod()));
         boolean wantsTables = !context.findRepeatableAnnotations(StatisticsReport.class)
                         .isEmpty()
                 || !context.findAnnotationsInContainer(StatisticsReport.class).isEmpty();
         boolean hasOnlyChain = takesAtMostAChain(context.targetMethod());
         context.wrapReporter(shown -> new QuietReporter(
-                shown, () -> statistics.hasStarted() && !wantsTables, () -> reported.get() && hasOnlyChain));
+                shown, () -> statistics.hasStarted() && !wantsTables, () -> verdictReported.get() && hasOnlyChain));
 
         try {
             PropertyExecutionResult result = property.execute();
             if (result.status() == PropertyExecutionResult.Status.SUCCESSFUL) {
                 if (statistics.hasStarted()) {
                     TestLine.finish(name(context, result), "PASS: " + statistics.conclusion());
-                    reported.set(true);
+                    verdictReported.set(true);
                 } else {
                     TestLine.end("PASS: no chain of pagetwin ran");
                 }
@@ -45,8 +46,8 @@ public final class VerdictHook implements AroundPropertyHook {
                     statistics.inventory().forEach(note -> System.out.println("pagetwin: " + note));
                 }
             } else if (result.throwable().map(Throwable::getCause).orElse(null) instanceof DetailedFailure) {
-                // Without a counterexample, only jqwik's report has the steps.
-                reported.set(true);
+                // This error lists the steps. For any other error, jqwik's report is needed to show them.
+                verdictReported.set(true);
             }
             return result;
         } finally {
@@ -54,13 +55,18 @@ public final class VerdictHook implements AroundPropertyHook {
         }
     }
 
-    /** The name for a property whose parameters did not show {@link SeedHook} that it would run chains. */
+    /**
+     * The name and seed for the verdict's line. They are used only if {@link SeedHook} has not begun the line already.
+     */
     private static String name(PropertyLifecycleContext context, PropertyExecutionResult result) {
         boolean usesSeed = context.targetMethod().getParameterCount() > 0;
         return context.label() + (usesSeed ? ", seed " + result.seed().orElse("unknown") : "");
     }
 
-    /** Only jqwik's report has the values of other parameters. The seed of a search follows from the property's. */
+    /**
+     * Whether the test has no parameter, or only a chain or the seed of a search. Otherwise jqwik's report must stay,
+     * since only it shows the values of the other parameters.
+     */
     private static boolean takesAtMostAChain(Method test) {
         Parameter[] parameters = test.getParameters();
         return parameters.length == 0
@@ -68,14 +74,15 @@ public final class VerdictHook implements AroundPropertyHook {
                         && (parameters[0].getType() == ActionChain.class || TestMethods.isSeed(parameters[0]));
     }
 
-    private static boolean isCheckOfContract(Method test) {
+    /** Whether the test is one that a contract defines and that prints its own verdict. */
+    private static boolean printsOwnVerdict(Method test) {
         if (RunsLitmusTests.class.isAssignableFrom(test.getDeclaringClass())) {
             return test.getName().equals(RunsLitmusTests.TEST);
         }
         return LockstepContract.class.isAssignableFrom(test.getDeclaringClass())
                 && Stream.of(LockstepContract.class.getMethods())
-                        .anyMatch(own -> own.isAnnotationPresent(Example.class)
-                                && own.getName().equals(test.getName()));
+                        .anyMatch(contractMethod -> contractMethod.isAnnotationPresent(Example.class)
+                                && contractMethod.getName().equals(test.getName()));
     }
 
     @Override

@@ -13,8 +13,8 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.Tuple;
 
 /**
- * The machines on which {@link RangeActions} run: those of the presets, with room for ranges of pages. Single steps
- * keep to the preset's own addresses and frames, or they would seldom meet.
+ * Enlarges the small machine of a preset, so that {@link RangeActions} have room for ranges of pages. Single steps
+ * still use only the preset's own few addresses and frames, or else they would seldom touch the same page.
  */
 final class WideMachines {
     private static final int MIN_MMS = 3;
@@ -24,13 +24,16 @@ final class WideMachines {
     private static final int TAG_VALUES = 16;
     private static final int DATA_VALUES = 16;
 
-    /** An odd number leaves half a byte of tags, and a real page with 256 has room for a compressed encoding. */
+    /**
+     * The tag granules of a page, as pairs of weight and count. An odd count leaves half a byte of tags unused. A real
+     * page has 256, which is enough for a compressed encoding.
+     */
     private static final Arbitrary<Integer> GRANULES =
             Arbitraries.frequency(Tuple.of(2, 1), Tuple.of(2, 3), Tuple.of(3, 4), Tuple.of(1, 32), Tuple.of(1, 256));
 
     private WideMachines() {}
 
-    /** The implementation runs no fast loop where it manages tag storage. */
+    /** Whether the preset has no tag storage regions. With such regions, the implementation runs no fast loop. */
     static boolean canWiden(Preset preset) {
         return preset.bounds().regions().isEmpty();
     }
