@@ -112,7 +112,7 @@ public final class InheritedFailures {
         if (run.hasFailed()) {
             return false;
         }
-        Op worst = new RaceSweep(bounds, base, compare).worst(steps, run.machine(), Raced.without(last));
+        Op worst = new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
         PteRace lost = Raced.accessDuring(worst);
         if (lost == null || lost.access() != race.access()) {
             return false;

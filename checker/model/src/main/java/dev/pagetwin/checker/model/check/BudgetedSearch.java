@@ -60,8 +60,8 @@ final class BudgetedSearch {
      * Prepares a search.
      *
      * @param search the search to run, which follows {@code schedule}
-     * @param testsGivenDesign whether a given design is tested. Its choices can make some operations unreachable, so those are
-     *     not demanded of the coverage
+     * @param testsGivenDesign whether a given design is tested. Its choices can make some operations unreachable, so
+     *     those are not demanded of the coverage
      * @param isKnown selects the failures that the search continues past
      */
     BudgetedSearch(
@@ -107,6 +107,7 @@ final class BudgetedSearch {
         }
     }
 
+    /** Shows the progress as a share of the whole budget, whether that is steps or time. */
     private Progress progress() {
         return (activity, done, total) -> {
             long steps = search.coverage().steps();

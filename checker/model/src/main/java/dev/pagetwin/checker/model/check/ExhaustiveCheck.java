@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.model.check;
 
+import java.util.function.Function;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -105,6 +106,7 @@ public record ExhaustiveCheck(
     /** The result of all searches, with the broken rules that fail no step but ask for a human's review. */
     private record Searched(RunResult result, List<String> rulesForReview) {}
 
+    /** Runs the searches, and builds the report from their results. */
     private Searched search(
             List<Question> questions,
             Explorer explorer,
@@ -114,30 +116,17 @@ public record ExhaustiveCheck(
             FailureWriter writer,
             RunContext context) {
         Throughput throughput = new Throughput();
-        List<ExplorationResult> rows = new ArrayList<>();
         // Only for the unchanged reference is it a gap if an enabled operation never runs.
         boolean strict = wanted == null && design == Designs.reference();
         TableFile tableFile = table == null ? null : new TableFile(table, design, strict);
-        for (Question question : questions) {
-            ExplorationResult row = tableFile == null ? null : tableFile.reuse(question);
-            if (row == null) {
-                row = remote == null
-                        ? explorer.explore(question, context.stop(), context.progress(), throughput)
-                        : explorer.explore(
-                                question,
-                                modelSource(question, remote),
-                                remote.cluster(),
-                                context.progress(),
-                                throughput);
-                if (tableFile != null) {
-                    tableFile.add(row, presetNamesFrom(rows.size() + 1, questions));
-                }
+        Function<Question, ExplorationResult> searcher = question -> {
+            if (remote == null) {
+                return explorer.explore(question, context.stop(), context.progress(), throughput);
             }
-            rows.add(row);
-            if (row.failing() != null || context.stop().requested()) {
-                break;
-            }
-        }
+            return explorer.explore(
+                    question, modelSource(question, remote), remote.cluster(), context.progress(), throughput);
+        };
+        List<ExplorationResult> rows = searchEach(questions, searcher, tableFile, context);
         ExplorationResult lastRow = rows.get(rows.size() - 1);
         boolean failed = lastRow.failing() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), questions);
@@ -158,23 +147,56 @@ public record ExhaustiveCheck(
                 cex == null ? null : cex.id() + Counterexamples.EXTENSION,
                 notSearched,
                 design.untested());
+        RunResult result = new RunResult(
+                testResults(report, cex, writer, context),
+                verbose ? report.lines() : summary(report, tableNotes),
+                report.conclusion(),
+                report.json(),
+                last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
+        return new Searched(result, report.forReview());
+    }
+
+    /**
+     * Runs the searches in their order, up to the first failure or an interrupt. A result that the table file has kept
+     * from an interrupted command is reused.
+     */
+    private static List<ExplorationResult> searchEach(
+            List<Question> questions,
+            Function<Question, ExplorationResult> searcher,
+            @Nullable TableFile tableFile,
+            RunContext context) {
+        List<ExplorationResult> rows = new ArrayList<>();
+        for (Question question : questions) {
+            ExplorationResult row = tableFile == null ? null : tableFile.reuse(question);
+            if (row == null) {
+                row = searcher.apply(question);
+                if (tableFile != null) {
+                    tableFile.add(row, presetNamesFrom(rows.size() + 1, questions));
+                }
+            }
+            rows.add(row);
+            if (row.failing() != null || context.stop().requested()) {
+                break;
+            }
+        }
+        return rows;
+    }
+
+    /** The results that decide the verdict. Writes the counterexample, if there is one. */
+    private List<TestResult> testResults(
+            ExploreReport report, @Nullable Counterexample cex, FailureWriter writer, RunContext context) {
         List<TestResult> tests = new ArrayList<>(DesignCoverage.withRemedy(report.tests(), design));
         if (cex != null) {
             tests.add(writer.write(cex, design, List.of()));
         }
+        // The baseline lists the failures that the user accepts. The states beyond such a failure stay untested.
         boolean stoppedAtKnownFailure = tests.stream()
                 .anyMatch(test -> test.isNewFailure() && context.baseline().accepts(test.signature()));
         if (stoppedAtKnownFailure) {
             tests.add(ModelVerdicts.judge(
                     new Gaps("search", "an exhaustive search cannot continue past a known failure")));
         }
-        RunResult result = new RunResult(
-                tests,
-                verbose ? report.lines() : summary(report, tableNotes),
-                report.conclusion(),
-                report.json(),
-                last -> RunPages.of(report, Failures.link(cex), throughput).html(last));
-        return new Searched(result, report.forReview());
+        return tests;
     }
 
     /** The lines that are printed without {@code --verbose}: what was tested and, after a pass, what was not. */
@@ -208,13 +230,13 @@ public record ExhaustiveCheck(
         String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
         boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
         int processes = largest(searched, Bounds::mms);
-        return (specOnly ? "the specification alone" : subject + " against the specification")
-                + (complete ? ", in every state of " : ", in some states of ")
-                + Phrases.first(2, searched.stream().map(Preset::name).toList())
-                + ", with up to " + (processes == 1 ? "1 process" : processes + " processes") + ", "
+        String what = specOnly ? "the specification alone" : subject + " against the specification";
+        String where = (complete ? "in every state of " : "in some states of ")
+                + Phrases.first(2, searched.stream().map(Preset::name).toList());
+        String sizes = (processes == 1 ? "1 process" : processes + " processes") + ", "
                 + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
-                + Phrases.count(largest(searched, Bounds::slots), "swap slot")
-                + goalsReached(rows);
+                + Phrases.count(largest(searched, Bounds::slots), "swap slot");
+        return what + ", " + where + ", with up to " + sizes + goalsReached(rows);
     }
 
     /**
@@ -350,6 +372,7 @@ public record ExhaustiveCheck(
         return notes;
     }
 
+    /** A note if the design is correct, but has made other choices than the reference implementation. */
     private static List<String> otherChoices(List<ExplorationResult> rows) {
         long differing = rows.stream().mapToLong(ExplorationResult::differing).sum();
         return differing == 0
@@ -357,6 +380,7 @@ public record ExhaustiveCheck(
                 : List.of(DesignCoverage.otherChoices(Phrases.count(differing, "transition")));
     }
 
+    /** A note if symmetry reduction was requested, but could not be used everywhere. */
     private List<String> symmetryNotes(List<Question> questions) {
         if (symmetry && !usesSymmetry()) {
             return List.of("symmetry is off: " + design.origin().whySymmetryIsOff());
@@ -370,6 +394,7 @@ public record ExhaustiveCheck(
                 : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, withoutSymmetry));
     }
 
+    /** The counterexample of the last search, or null if that has passed or has searched the specification alone. */
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
         List<Op> failing = last.failing();
         Design design = last.question().design();

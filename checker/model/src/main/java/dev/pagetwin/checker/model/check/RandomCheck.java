@@ -149,7 +149,8 @@ public final class RandomCheck {
         try {
             return Watchdog.watch(this::runStages);
         } catch (UnshrunkFailure failure) {
-            if (!failure.isEndless() || threads() == 1 || settings.remote() != null) {
+            boolean hangsOnOneOfSeveralThreads = failure.isEndless() && threads() != 1 && settings.remote() == null;
+            if (!hangsOnOneOfSeveralThreads) {
                 throw failure;
             }
             // Which of several threads gets stuck first is a matter of chance. Run again on one, so that the report is
@@ -161,36 +162,44 @@ public final class RandomCheck {
     private RunResult runStages() {
         List<Preset> selectedPresets = PresetSelection.of("--preset", settings.presets());
         RunSchedule schedule = new RunSchedule(design, compare, selectedPresets, SeededBugRun.committed());
+        // Stage 1: the files.
         Replays replays = replayFiles();
         Replayed files = replays.summary();
+
+        // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
         boolean isFullSelfTest = given == null && settings.presets().isEmpty();
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
         BudgetedSearch budgeted =
                 new BudgetedSearch(schedule, search, /* testsGivenDesign= */ given != null, isKnown, searchContext);
         RandomSearch.Found found = budgeted.run();
-        CheckReport.Failure diverged = found == null
-                ? null
-                : shrink(
-                        design,
-                        compare,
-                        found,
-                        hunt -> hunt.searchingAgainIfLong(schedule, found, budgeted::isNew, context.progress()));
+        CheckReport.Failure failure = null;
+        if (found != null) {
+            failure = shrink(
+                    design,
+                    compare,
+                    found,
+                    hunt -> hunt.searchingAgainIfLong(schedule, found, budgeted::isNew, context.progress()));
+        }
+
+        // Stages 3 and 4: the rest of the self-test.
         SuiteCheck suite = null;
         if (isFullSelfTest && found == null) {
             suite = SuiteCheck.run(budgeted, threads(), stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
-            diverged = shrink(suite);
+            failure = shrink(suite);
         }
-        CoreReport core = isFullSelfTest && diverged == null ? checkCore(budgeted) : CoreReport.NONE;
-        if (diverged != null) {
-            // A seeded bug is the reference with one change. If the reference itself is broken, the files of seeded bugs
-            // stop reproducing for the same cause. So they are not listed, and only the last line counts them.
+        CoreReport core = isFullSelfTest && failure == null ? checkCore(budgeted) : CoreReport.NONE;
+
+        // Stage 5: the report.
+        if (failure != null) {
+            // A seeded bug is the reference with one change. If the reference itself is broken, the files of seeded
+            // bugs stop reproducing for the same cause. So they are not listed, and only the last line counts them.
             tests.removeAll(replays.notReproduced());
         }
         budgeted.knownFailures()
                 .forEach(signature -> tests.add(ModelVerdicts.judge(new KnownFailure("random test", signature))));
 
-        boolean searchedEverything = settings.presets().isEmpty() && diverged == null;
+        boolean searchedEverything = settings.presets().isEmpty() && failure == null;
         CheckReport report = new CheckReport(
                 design.name(),
                 context.seed(),
@@ -200,10 +209,10 @@ public final class RandomCheck {
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
                 core,
-                notes(selectedPresets, budgeted.extraSteps(), search.coverage(), diverged != null),
+                notes(selectedPresets, budgeted.extraSteps(), search.coverage(), failure != null),
                 search.rows(),
                 search.coverage(),
-                diverged,
+                failure,
                 System.nanoTime() - startNanos,
                 context.stop().requested(),
                 searchedEverything ? DesignCoverage.untestedByFullSearch(design)
@@ -211,6 +220,7 @@ public final class RandomCheck {
         return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
+    /** Runs the {@link CoreCheck}, unless the user has interrupted the check or asked for a short one. */
     private CoreReport checkCore(BudgetedSearch search) {
         if (context.stop().requested()) {
             return CoreReport.NONE;
@@ -257,9 +267,9 @@ public final class RandomCheck {
     }
 
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
-        CheckReport.Failure diverged = report.divergence();
+        CheckReport.Failure failure = report.divergence();
         tests.addAll(DesignCoverage.withRemedy(report.tests(), design));
-        List<RunPage.Found> links = Failures.link(diverged == null ? null : diverged.counterexample());
+        List<RunPage.Found> links = Failures.link(failure == null ? null : failure.counterexample());
         return new RunResult(
                 tests,
                 summary,
@@ -360,6 +370,7 @@ public final class RandomCheck {
         }
     }
 
+    /** The notes of the full report, for {@code --verbose}, JSON and HTML. */
     private List<String> notes(List<Preset> selectedPresets, long extraSteps, Coverage coverage, boolean failed) {
         List<String> notes = new ArrayList<>();
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.ServiceLoader;
 
 /**
- * Makes designs from Java classes. This module needs that for its {@link SuiteDesigns}, and on the workers of a cluster.
- * The module {@code design} does the work. It lies above this one, and so is found as a service.
+ * Makes designs from Java classes. This module needs that for its {@link SuiteDesigns}, and on the workers of a
+ * cluster. The module {@code design} does the work. It lies above this one, and so is found as a service.
  */
 public interface DesignClasses {
     /**

@@ -166,7 +166,8 @@ public final class DesignPresets {
                 || preset.bounds().granules() != 1) {
             return fitting;
         }
-        // A "frozen" argument value is one that no step may use. Freeze the tags 1 to 14, and all granules but the last.
+        // A "frozen" argument value is one that no step may use. Freeze the tags 1 to 14, and all granules but the
+        // last.
         Set<String> frozen = new HashSet<>(preset.frozen());
         for (OpKind kind : Ops.KINDS) {
             for (int tag = 1; tag < TAG_VALUES - 1; tag++) {

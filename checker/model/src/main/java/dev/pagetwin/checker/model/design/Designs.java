@@ -7,53 +7,33 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** The registry of built-in designs. */
 public final class Designs {
-    /** All built-in designs. */
-    public static final List<Design> ALL = List.of(
-            Reference.MTE,
-            StoreDesign.SLAB,
-            StoreDesign.COMPRESSED,
-            StoreDesign.SPILLED,
-            StoreDesign.WITH_DATA,
-            StoreDesign.INLINE,
-            ContpteDesign.MERGED,
-            ContpteDesign.BBML3,
-            ContpteDesign.V2,
-            ContpteDesign.PER_PAGE,
-            TagStorageDesign.V2,
-            TagStorageDesign.V3,
-            Mte2020Design.POSTED,
-            Mte2020Design.FLAG_LAST,
-            Mte2020Design.FIXED,
-            Mte2020Design.IMPLICIT,
-            Mte2020Design.CACHED,
-            Mte2020Design.CACHED_ONLY,
-            AdiDesign.POSTED,
-            AdiDesign.CHECK_FIRST,
-            AdiDesign.REPAIRED);
+    private record Entry(Design design, String description) {}
 
-    /** Descriptions, in the order of {@link #ALL}. */
-    private static final List<String> SENTENCES = List.of(
-            "arm64 MTE as in Linux: the reference, which agrees with the specification.",
-            "The reference, with saved tags in a dedicated slab cache.",
-            "The reference, with compressed saved tags.",
-            "The reference, with the saved tags of all but one page spilled to a file.",
-            "Tags are written to swap with the data, so a save cannot fail.",
-            "A page with one tag throughout is saved inline, without an allocation.",
-            "The reference, with contpte, transparent to core mm.",
-            "contpte that folds and unfolds without a flush on CPUs with BBML3.",
-            "Version 2 of the contpte patch series.",
-            "contpte without PTE batching in core mm: correct but slow.",
-            "Version 2 of the tag storage reuse patch series.",
-            "Version 3 of the tag storage reuse patch series.",
-            "The 2020 arm64 MTE swap patch series, as first posted.",
-            "The 2020 series, with PG_mte_tagged set after the tags are written.",
-            "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore.",
-            "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE.",
-            "arm64 MTE, with tags restored while the page is in the swap cache.",
-            "mte-cached without a hook for clean pages dropped from the swap cache.",
-            "SPARC ADI as merged.",
-            "SPARC ADI as merged, but checking for pins before saving the tags.",
-            "SPARC ADI with the fixes that its review calls for.");
+    private static final List<Entry> ENTRIES = List.of(
+            new Entry(Reference.MTE, "arm64 MTE as in Linux: the reference, which agrees with the specification."),
+            new Entry(StoreDesign.SLAB, "The reference, with saved tags in a dedicated slab cache."),
+            new Entry(StoreDesign.COMPRESSED, "The reference, with compressed saved tags."),
+            new Entry(StoreDesign.SPILLED, "The reference, with the saved tags of all but one page spilled to a file."),
+            new Entry(StoreDesign.WITH_DATA, "Tags are written to swap with the data, so a save cannot fail."),
+            new Entry(StoreDesign.INLINE, "A page with one tag throughout is saved inline, without an allocation."),
+            new Entry(ContpteDesign.MERGED, "The reference, with contpte, transparent to core mm."),
+            new Entry(ContpteDesign.BBML3, "contpte that folds and unfolds without a flush on CPUs with BBML3."),
+            new Entry(ContpteDesign.V2, "Version 2 of the contpte patch series."),
+            new Entry(ContpteDesign.PER_PAGE, "contpte without PTE batching in core mm: correct but slow."),
+            new Entry(TagStorageDesign.V2, "Version 2 of the tag storage reuse patch series."),
+            new Entry(TagStorageDesign.V3, "Version 3 of the tag storage reuse patch series."),
+            new Entry(Mte2020Design.POSTED, "The 2020 arm64 MTE swap patch series, as first posted."),
+            new Entry(Mte2020Design.FLAG_LAST, "The 2020 series, with PG_mte_tagged set after the tags are written."),
+            new Entry(Mte2020Design.FIXED, "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore."),
+            new Entry(Mte2020Design.IMPLICIT, "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE."),
+            new Entry(Mte2020Design.CACHED, "arm64 MTE, with tags restored while the page is in the swap cache."),
+            new Entry(Mte2020Design.CACHED_ONLY, "mte-cached without a hook for clean pages dropped from the swap cache."),
+            new Entry(AdiDesign.POSTED, "SPARC ADI as merged."),
+            new Entry(AdiDesign.CHECK_FIRST, "SPARC ADI as merged, but checking for pins before saving the tags."),
+            new Entry(AdiDesign.REPAIRED, "SPARC ADI with the fixes that its review calls for."));
+
+    /** All built-in designs. */
+    public static final List<Design> ALL = List.copyOf(ENTRIES.stream().map(Entry::design).toList());
 
     private Designs() {}
 
@@ -64,7 +44,7 @@ public final class Designs {
 
     /** The one-sentence description of a built-in design. */
     public static String sentence(Design design) {
-        return SENTENCES.get(ALL.indexOf(design));
+        return ENTRIES.get(ALL.indexOf(design)).description();
     }
 
     /** The design with this name, or null. */

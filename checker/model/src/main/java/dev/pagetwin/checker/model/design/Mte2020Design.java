@@ -55,6 +55,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         return Reference.boot(bounds, hooks.get(), paths);
     }
 
+    /** Writes the tags first, and sets PG_mte_tagged afterwards. */
     private static class FlagLast extends Mte2020 {
         @Override
         protected void flag(int pfn, Runnable tags) {
@@ -63,6 +64,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
+    /** Also restores the tags of a page only once, and clears them only under the tag lock. */
     private static final class RestoredOnce extends FlagLast {
         @Override
         protected boolean restoresTwice() {
@@ -94,6 +96,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
+    /** Ignores that a clean page is dropped from the swap cache. */
     private static final class Unhooked extends MteCached {
         @Override
         public void swapCacheDropped(int pfn, int slot) {}

@@ -9,7 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Presets by the names that users give. */
+/**
+ * Finds presets by the names that users give on the command line or in a test. A preset is a small machine
+ * configuration with a set of operations. A name may be that of one preset, of a family of presets, or a list of
+ * features such as {@code swap+fork}.
+ */
 public final class PresetSelection {
     private PresetSelection() {}
 
@@ -24,10 +28,13 @@ public final class PresetSelection {
         if (preset != null) {
             return preset;
         }
-        if (name.contains("+") && !name.contains("@") && Widening.in(name) == null) {
+        // A widened preset is a larger variant of another one, which the messages call its twin.
+        boolean namesWidenedPreset = Widening.in(name) != null;
+        boolean isFeatureList = name.contains("+") && !name.contains("@") && !namesWidenedPreset;
+        if (isFeatureList) {
             return ofFeatures(where, name);
         }
-        if (Widening.in(name) != null) {
+        if (namesWidenedPreset) {
             throw new BadInput(where + ": found '" + name + "', expected the twin of a preset that swaps to one slot "
                     + "or forks once; see pagetwin list presets");
         }

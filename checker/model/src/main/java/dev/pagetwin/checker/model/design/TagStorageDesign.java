@@ -42,6 +42,9 @@ public final class TagStorageDesign {
 
     private TagStorageDesign() {}
 
+    /**
+     * The page fault path of version 2. Its overrides are, in order, the first, third and second bug of {@link #V2}.
+     */
     private static final class StorageV2 extends Storage {
         StorageV2(Core k) {
             super(k);

@@ -467,7 +467,7 @@ final class PairExpander extends MachineExpander {
         }
         needsRestore = after != loadedSnapshot;
         boolean isUnchanged = !needsRestore && (next == machine || next.equals(machine));
-        if (isUnchanged && quick.isCounted()) {
+        if (isUnchanged && quick.hasCorrectCounters()) {
             sink.stays(action);
             return true;
         }
@@ -546,7 +546,7 @@ final class PairExpander extends MachineExpander {
         boolean known = checkedStates.has(fingerprint);
         // The initial state is not compared: its first step reports any mismatch.
         boolean isInitial = depth < 0;
-        if (!isInitial && !(known ? quick.isCounted() : isCorrect(after))) {
+        if (!isInitial && !(known ? quick.hasCorrectCounters() : isCorrect(after))) {
             stateRefusedByQuickChecks = known ? null : after;
             return false;
         }
@@ -563,7 +563,7 @@ final class PairExpander extends MachineExpander {
         if (!allowsRefinement) {
             return quick.isConsistent(after);
         }
-        return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.needsNoRefinement(after);
+        return question.trustsSpecification() ? quick.isExactlyIn(after) : quick.isExactlyInValidState(after);
     }
 
     /**

@@ -251,7 +251,7 @@ public final class LiveRun {
     }
 
     /** {@link #checkState}, if the last step has not compared the whole states. */
-    public void catchUp() {
+    public void checkStateIfSkipped() {
         if (skippedComparison) {
             checkState();
         }

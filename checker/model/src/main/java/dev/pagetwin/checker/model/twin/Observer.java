@@ -5,7 +5,7 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.monitor.BlockChange;
 import dev.pagetwin.spec.op.Op;
 
-/** Receives the events of a {@link Twin} run, to measure coverage. */
+/** Is told what happens in the run of a {@link Twin}, so that it can measure coverage. */
 public interface Observer {
     /** Ignores all events. */
     Observer NONE = (before, op, result) -> {};
@@ -13,13 +13,13 @@ public interface Observer {
     /** The specification took a step from this state, or rejected it. */
     void stepped(Machine before, Op op, Result result);
 
-    /** Reports how often a property's precondition was met. */
+    /** Reports how often the precondition of an invariant or monitor was met. */
     default void judged(String property, long reached) {}
 
     /** Reports how often a contpte block changed in this way, such as by folding or unfolding. */
     default void changed(BlockChange change, long times) {}
 
-    /** A design kept its promises in this step, but by another choice than the reference's. */
+    /** The design has passed this step, but by another legal choice than the reference implementation's. */
     default void differed(Op op) {}
 
     /** A step has broken a monitor that only asks for review. */

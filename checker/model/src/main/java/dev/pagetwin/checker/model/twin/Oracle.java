@@ -201,7 +201,7 @@ public final class Oracle {
             monitor.rule().judge(context, events, checks);
             if (!checks.broken().isEmpty()) {
                 forReview.add(monitor.name());
-                monitorsMet |= 1 << (monitorHits.length + i);
+                monitorsMet |= 1 << (Monitors.ALL.size() + i);
             }
         }
     }

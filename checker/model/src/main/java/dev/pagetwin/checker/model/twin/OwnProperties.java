@@ -16,7 +16,7 @@ public interface OwnProperties {
         return List.of();
     }
 
-    /** What watches the design's locks in each step; null if the lockstep has none to watch. */
+    /** The guard that checks the design's use of its own locks in each step, or null if there is nothing to check. */
     default @Nullable StepGuard locks() {
         return null;
     }

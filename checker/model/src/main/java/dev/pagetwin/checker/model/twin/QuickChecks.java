@@ -171,8 +171,8 @@ public final class QuickChecks {
         return impl.machine(spec).equals(spec) && impl.accounting(spec).equals(impl.expectedAccounting(spec));
     }
 
-    /** Whether the implementation is exactly in this state, and every property holds. */
-    public boolean needsNoRefinement(Machine spec) {
+    /** Like {@link #isExactlyIn}, and the specification's invariants hold too. */
+    public boolean isExactlyInValidState(Machine spec) {
         try {
             return isExactlyIn(spec)
                     && oracle.judge(spec, impl.expectedAccounting(spec)).isEmpty();
@@ -203,7 +203,7 @@ public final class QuickChecks {
      * Whether the kernel's derived counters are correct. Snapshots omit those, so a search must check them even when it
      * reaches a snapshot that it has seen before.
      */
-    public boolean isCounted() {
+    public boolean hasCorrectCounters() {
         try {
             kernel.checkCounts();
             return true;

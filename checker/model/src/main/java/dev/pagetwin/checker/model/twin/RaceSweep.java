@@ -40,7 +40,7 @@ public final class RaceSweep {
      * @param earlier the steps from boot, which have passed
      * @param before the state after those
      */
-    public Op worst(List<Op> earlier, Machine before, Op op) {
+    public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
         Implementation alone = bootAndReplay(earlier);
         QuickChecks checks = new QuickChecks(alone, monitors);
         boolean failsAlone = checks.step(Binding.of(op), op, before, op.apply(before).result()) == QuickChecks.WRONG;

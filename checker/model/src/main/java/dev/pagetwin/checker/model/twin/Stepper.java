@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The specification or an implementation on its own, for the {@link LivenessCheck}.
+ * Takes steps on one side alone, either the specification or an implementation, from any saved state. The
+ * {@link LivenessCheck} searches through this interface, and so works for both.
  *
  * @param <S> an immutable state; equal states have the same future
  */
@@ -41,7 +42,7 @@ interface Stepper<S extends Object> {
 
     Stepped<S> step(S state, Op op);
 
-    /** The state in the specification's types. It may lack the ghost state. */
+    /** The state in the specification's types. It may lack the record of the values that user space has stored. */
     Machine machine(S state);
 
     /** Names the saved tags that have no owner, and the idle tag storage that cannot be reclaimed. */

@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class TreeDiff {
     /** The label of one map entry, by the name of the map's field. */
-    static final Map<String, String> ONE = Map.ofEntries(
+    static final Map<String, String> ENTRY_LABELS = Map.ofEntries(
             Map.entry("mms", "mm"),
             Map.entry("vmas", "vma"),
             Map.entry("ptes", "pte"),
@@ -69,7 +69,7 @@ final class TreeDiff {
             return;
         }
         if (spec instanceof IdMap<?, ?> s && impl instanceof IdMap<?, ?> i) {
-            compareMaps(path, ONE.getOrDefault(part.toString(), part.toString()), s, i);
+            compareMaps(path, ENTRY_LABELS.getOrDefault(part.toString(), part.toString()), s, i);
             return;
         }
         List<Part> childPath = new ArrayList<>(path);

@@ -60,7 +60,7 @@ class FastPathsTest {
     /** The pieces as the exhaustive search puts them together. */
     private static boolean passes(QuickChecks checks, Op op, Machine before, Compare compare) {
         Predicate<Outcome> isInState = outcome -> compare.refines()
-                ? checks.needsNoRefinement(outcome.machine())
+                ? checks.isExactlyInValidState(outcome.machine())
                 : checks.isConsistent(outcome.machine());
         Outcome specified = op.apply(before);
         if (op.guard(before) != null) {

@@ -50,7 +50,7 @@ public final class CallInProgress {
         Op op = advance(move);
         if (op == null) {
             // The call returns.
-            run.catchUp();
+            run.checkStateIfSkipped();
             return;
         }
         // A real fault first tries to map the page, and only then finds that its tag storage is missing. A plan leaves

@@ -33,8 +33,8 @@ public final class BufferHooks extends Mte {
     public void prepNewPage(int pfn, boolean zero, boolean zeroTags) {}
 
     /**
-     * Initialises the tags when a PTE first exposes them. The kernel's fast loops may skip a hook whose effect is declared
-     * by a {@code Guarantee}. This override has none, which tests that they call it.
+     * Initialises the tags when a PTE first exposes them. The kernel's fast loops may skip a hook whose effect is
+     * declared by a {@code Guarantee}. This override has none, which tests that they call it.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {

@@ -130,7 +130,7 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
-        run.withRaces((op, before) -> sweep.worst(run.ops(), before, op));
+        run.withRaces((op, before) -> sweep.withFailingRace(run.ops(), before, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
             List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))

@@ -58,6 +58,9 @@ public final class Cleanup {
     /** How many tags of each page are loaded if only the results of steps are compared. */
     private static final int GRANULES_LOADED = 4;
 
+    /** The length of a range that is a single page. */
+    private static final int ONE_PAGE = 1;
+
     private final LiveRun run;
     private final KernelGoals goals;
 
@@ -124,7 +127,7 @@ public final class Cleanup {
         tearDown();
         endSwapoff();
         reuseTagStorage(block -> true);
-        run.catchUp();
+        run.checkStateIfSkipped();
         require(leftOver(run.machine()).isEmpty(), "free everything");
     }
 
@@ -192,7 +195,7 @@ public final class Cleanup {
             run.machine().mm(mm).pins().keys().forEach(va -> call(new Unpin(mm, va)));
             run.machine().mm(mm).vmas().forEach((va, vma) -> {
                 if (vma.locked()) {
-                    call(new Munlock(mm, va, 1));
+                    call(new Munlock(mm, va, ONE_PAGE));
                 }
             });
         }
@@ -223,10 +226,10 @@ public final class Cleanup {
                 continue;
             }
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
-            if (call(new Shmem.Mmap(mm, va, 1, offset, Prot.RW, /* mte= */ expectsTags))) {
+            if (call(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
                 read(mm, va);
-                call(new Munmap(mm, va, 1));
+                call(new Munmap(mm, va, ONE_PAGE));
                 call(new Punch(offset));
             }
         }
@@ -254,7 +257,7 @@ public final class Cleanup {
             run.reach(goals.unuse(mm, va));
         }
         if (!vma.prot().readable()) {
-            call(new Mprotect(mm, va, 1, Prot.RO, vma.mte()));
+            call(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
         }
         if (!run.reach(goals.access(mm, va, /* write= */ false))) {
             discardResidentPages();
@@ -280,7 +283,7 @@ public final class Cleanup {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va va : run.machine().bounds().vaIds()) {
                 if (!run.isOver() && run.machine().mm(mm).present(va) != null) {
-                    discard(mm, va, 1);
+                    discard(mm, va, ONE_PAGE);
                 }
             }
         }
@@ -300,7 +303,7 @@ public final class Cleanup {
         call(offset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(offset));
     }
 
-    /** Runs a call to its end, if it is possible. Returns whether it began. */
+    /** Takes the first step of a call if that is enabled, and then finishes all calls. Returns whether it began. */
     public boolean call(Op first) {
         boolean began = run.takeIfEnabled(first);
         finishCalls();
@@ -312,6 +315,7 @@ public final class Cleanup {
         tearDownUntil(op -> false);
     }
 
+    /** Takes the steps of teardown until there is none, the next one matches, or it cannot begin. */
     private void tearDownUntil(Predicate<Op> stopsBefore) {
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
@@ -360,6 +364,7 @@ public final class Cleanup {
             return;
         }
         MmId mm = run.machine().mms().keys().get(0);
+        // The addresses without a VMA.
         List<Va> addresses = run.machine().bounds().vaIds().stream()
                 .filter(address -> !run.machine().mm(mm).vmas().has(address))
                 .toList();
@@ -367,22 +372,23 @@ public final class Cleanup {
         for (Region region : run.machine().bounds().regions()) {
             for (int first = 0; first < region.tagPages(); first += region.blockPages()) {
                 Pfn block = Pfn.of(region.tagStart() + first);
-                if (blocks.test(block)) {
-                    List<Pfn> frames = goals.framesForData(region.blockPages()).stream()
-                            .limit(addresses.size())
-                            .map(block::plus)
-                            .toList();
-                    // Each frame needs an address. The VMAs are kept for the next block.
-                    while (mapped.size() < frames.size()) {
-                        Va va = addresses.get(mapped.size());
-                        mapped.add(va);
-                        call(new Mmap(mm, va, 1, Prot.RW, /* mte= */ false));
-                    }
-                    storeData(mm, mapped, frames);
+                if (!blocks.test(block)) {
+                    continue;
                 }
+                List<Pfn> frames = goals.framesForData(region.blockPages()).stream()
+                        .limit(addresses.size())
+                        .map(block::plus)
+                        .toList();
+                // Each frame needs an address. The VMAs are kept for the next block.
+                while (mapped.size() < frames.size()) {
+                    Va va = addresses.get(mapped.size());
+                    mapped.add(va);
+                    call(new Mmap(mm, va, ONE_PAGE, Prot.RW, /* mte= */ false));
+                }
+                storeData(mm, mapped, frames);
             }
         }
-        mapped.forEach(va -> call(new Munmap(mm, va, 1)));
+        mapped.forEach(va -> call(new Munmap(mm, va, ONE_PAGE)));
     }
 
     /**
@@ -397,8 +403,8 @@ public final class Cleanup {
             }
         }
         for (Va va : populated) {
-            run.takeIfEnabled(new Store(mm, va, 0));
-            discard(mm, va, 1);
+            run.takeIfEnabled(new Store(mm, va, /* data= */ 0));
+            discard(mm, va, ONE_PAGE);
         }
     }
 }

@@ -135,9 +135,11 @@ public class KernelGoals {
         Pte pte = m.mm(mm).ptes().get(va);
         Offset offset = m.mm(mm).vmas().at(va).offset();
         if (pte instanceof Pte.Present entry && entry.waits()) {
+            // The page is mapped, but still needs dynamic tag storage.
             return first(m, new Storage.Map(mm, va), new Storage.Reserve(mm, va));
         }
         if (offset != null) {
+            // The VMA maps the shmem file.
             return m.file().entries().has(offset)
                     ? first(m, new Shmem.Fault(mm, va, write), new Shmem.Lookup(mm, va))
                     : withFrames(m, ORDER_0, page -> new Shmem.Add(offset, page));
@@ -223,8 +225,8 @@ public class KernelGoals {
                     return op;
                 }
             }
-            return first(
-                    m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
+            // No slot has a step left, so end the swapoff of whichever device is in it.
+            return first(m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
         };
     }
 
@@ -366,10 +368,12 @@ public class KernelGoals {
             return first(m, new Reclaim.EndWriteback(head), new Reclaim.Putback(head), new Pageout.Putback(head));
         }
         if (m.folio(head).copyUncommitted()) {
+            // The content is copied. Commit the migration if that would succeed, and else undo it.
             Op move = new Migrate.Move(head, /* busy= */ false);
             boolean canMove = move.apply(m).result().equals(Result.OK);
             return first(m, canMove ? move : new Migrate.Undo(head));
         }
+        // Turn each migration entry back into a PTE, and then unlock.
         Op remap = atMapping(
                 m, head, (mm, va) -> m.mm(mm).pmdMapped(va) ? new Pmd.Remap(mm, va) : new Migrate.Remap(mm, va));
         return remap == null ? first(m, new Migrate.Finish(head)) : remap;

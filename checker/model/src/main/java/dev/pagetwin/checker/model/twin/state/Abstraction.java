@@ -2,7 +2,6 @@ package dev.pagetwin.checker.model.twin.state;
 
 import dev.pagetwin.impl.KernelView;
 import dev.pagetwin.impl.ResultCode;
-import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
@@ -10,36 +9,27 @@ import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.id.TagState;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.refinement.Refinement;
-import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Call;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.IdMap;
-import dev.pagetwin.spec.state.Leaf;
-import dev.pagetwin.spec.state.Mm;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.PinnedPage;
-import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
-import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.Vma;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -78,11 +68,9 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * </ul>
  *
  * <p>Building a {@code Machine} is slow, so {@link #matchesExactly} first compares the two sides in place.
+ * {@code MmAbstraction} and {@code SwapAbstraction} are the parts of this class for address spaces and for swap.
  */
 public final class Abstraction {
-    /** The kinds of migration entry, in the order of their reserved swap types. */
-    private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
-
     /** One shared result for each {@link Rejection}, by ordinal. */
     private static final Result.Rejected[] REJECTED = rejected();
 
@@ -96,6 +84,8 @@ public final class Abstraction {
     private final byte[] packed;
 
     private final EqualTags equalTags;
+    private final MmAbstraction addressSpaces;
+    private final SwapAbstraction swap;
 
     /** The object that {@link #hiddenState} fills and returns each time. */
     private @MonotonicNonNull HiddenState lastHiddenState;
@@ -106,6 +96,8 @@ public final class Abstraction {
         this.tags = new byte[bounds.granules()];
         this.packed = new byte[view.geometry().tagBytes()];
         this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
+        this.addressSpaces = new MmAbstraction(view, bounds);
+        this.swap = new SwapAbstraction(view, bounds, tags);
     }
 
     /**
@@ -242,17 +234,17 @@ public final class Abstraction {
     }
 
     private Machine machine(Machine spec, Function<Pfn, Page> pages) {
-        Map<SlotId, ReportedMachine.Slot> differing = differingSlots(spec);
+        Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
         return new Machine(
                 spec.bounds(),
-                IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? mm(id, spec) : null),
+                IdMap.of(spec.bounds().mmIds(), id -> view.alive(id.index()) ? addressSpaces.mm(id, spec) : null),
                 new SharedFile(
                         IdMap.of(spec.bounds().offsetIds(), id -> fileEntry(id.index())),
                         spec.file().ghost()),
                 IdMap.of(spec.bounds().pfns(), id -> isHead(id.index()) ? folio(id.index()) : null),
                 IdMap.of(spec.bounds().pfns(), pages::apply),
-                slots(spec, differing),
-                tagStore(spec, differing),
+                swap.slots(spec, differing),
+                swap.tagStore(spec, differing),
                 IdMap.of(spec.bounds().deviceIds(), id -> view.deviceState(id.index())));
     }
 
@@ -276,6 +268,11 @@ public final class Abstraction {
         return leakedTags;
     }
 
+    /** Copies into the specification's state the dirty bits that contpte has spread across a folio. */
+    public Machine adopted(Machine spec) {
+        return addressSpaces.adopted(spec);
+    }
+
     // ---- the fast comparison, which builds no Machine
 
     /**
@@ -284,7 +281,7 @@ public final class Abstraction {
      */
     public boolean matchesExactly(Machine spec, ReferenceCounts counted) {
         for (MmId id : spec.bounds().mmIds()) {
-            if (!agreesOnMm(id, spec)) {
+            if (!addressSpaces.agreesOnMm(id, spec)) {
                 return false;
             }
         }
@@ -324,30 +321,6 @@ public final class Abstraction {
         return updated;
     }
 
-    /** Compares PTE by PTE, to avoid building an {@link Mm}. */
-    private boolean agreesOnMm(MmId id, Machine spec) {
-        int mm = id.index();
-        Mm specified = spec.mms().get(id);
-        if (specified == null || !view.alive(mm)) {
-            return specified == null && !view.alive(mm);
-        }
-        for (int i = 0; i < spec.bounds().vas(); i++) {
-            Va va = Va.of(i);
-            int vaIndex = va.index();
-            Pte expected = specified.ptes().get(va);
-            Pte actual = pte(mm, vaIndex);
-            boolean pteAgrees =
-                    Objects.equals(actual, expected) || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
-            if (!pteAgrees
-                    || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
-                    || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
-                    || !Objects.equals(leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
-                return false;
-            }
-        }
-        return Objects.equals(call(mm), specified.call());
-    }
-
     private boolean agreesOnFile(Machine spec) {
         for (Offset offset : spec.bounds().offsetIds()) {
             if (!Objects.equals(fileEntry(offset.index()), spec.file().entries().get(offset))) {
@@ -381,7 +354,7 @@ public final class Abstraction {
     }
 
     private boolean agreesOnSlots(Machine spec) {
-        if (!differingSlots(spec).isEmpty()) {
+        if (!swap.differingSlots(spec).isEmpty()) {
             return false;
         }
         for (SwapDeviceId id : spec.bounds().deviceIds()) {
@@ -422,148 +395,10 @@ public final class Abstraction {
         return true;
     }
 
-    // ---- address spaces
-
-    private Mm mm(MmId id, Machine spec) {
-        int mm = id.index();
-        Mm specified = spec.mms().get(id);
-        List<Va> vas = spec.bounds().vaIds();
-        Function<Va, @Nullable Pte> pteAt = va -> {
-            Pte expected = specified == null ? null : specified.ptes().get(va);
-            return tolerateContpteBits(id, pte(mm, va.index()), expected, spec);
-        };
-        return new Mm(
-                IdMap.of(vas, va -> vma(mm, va.index())),
-                IdMap.of(vas, pteAt::apply),
-                specified == null ? IdMap.empty(vas) : specified.ghost(),
-                call(mm),
-                IdMap.of(vas, va -> pin(mm, va.index())),
-                IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
-    }
-
-    private @Nullable PinnedPage pin(int mm, int va) {
-        Pfn page = pfn(view.pin(mm, va));
-        return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
-    }
-
-    /** The PMD mapping at an address, or null. */
-    private @Nullable Leaf leaf(int mm, int va, Machine spec) {
-        return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
-    }
-
-    private @Nullable Vma vma(int mm, int va) {
-        if (!view.hasVma(mm, va)) {
-            return null;
-        }
-        int offset = view.vmaOffset(mm, va);
-        return new Vma(
-                view.vmaProt(mm, va),
-                view.vmaMte(mm, va),
-                offset < 0 ? null : Offset.of(offset),
-                view.vmaLocked(mm, va),
-                view.vmaDontCopy(mm, va),
-                view.vmaWipeOnFork(mm, va));
-    }
-
-    private @Nullable FileEntry fileEntry(int offset) {
-        int slot = view.fileSlot(offset);
-        Pfn page = pfn(view.filePage(offset));
-        if (page != null) {
-            return new FileEntry.Resident(page);
-        }
-        return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
-    }
-
-    private @Nullable Pte pte(int mm, int va) {
-        long pte = view.pte(mm, va);
-        if (PteCodec.isPresent(pte)) {
-            return new Pte.Present(
-                    Pfn.of(PteCodec.pfn(pte)),
-                    PteCodec.prot(pte),
-                    PteCodec.isTagged(pte),
-                    PteCodec.isDirty(pte),
-                    PteCodec.isYoung(pte) ? AccessFlag.YOUNG : AccessFlag.OLD,
-                    PteCodec.isWaiting(pte));
-        }
-        if (PteCodec.isZero(pte)) {
-            return new Pte.Zero(PteCodec.prot(pte).readable(), PteCodec.isTagged(pte));
-        }
-        if (PteCodec.isMigration(pte)) {
-            return new Pte.Migration(
-                    Pfn.of(PteCodec.migrationPfn(pte)),
-                    MIGRATIONS[PteCodec.swapType(pte) - PteCodec.FIRST_RESERVED_TYPE],
-                    PteCodec.migrationDirty(pte));
-        }
-        return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
-    }
-
-    /**
-     * Applies the two contpte tolerances to the implementation's PTE: an access flag that the specification leaves
-     * unknown is ignored, and so is a dirty bit that has spread from another PTE of the same folio.
-     *
-     * @param specified the specification's PTE at the same address
-     */
-    private @Nullable Pte tolerateContpteBits(MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
-        if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
-            Pte.Present entry = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
-            boolean dirtyBitHasSpread = view.folds()
-                    && entry.withAge(expected.age()).equals(expected.withDirty(true))
-                    && spec.anyPteDirty(mm, entry.page());
-            return dirtyBitHasSpread ? entry.withDirty(expected.dirty()) : entry;
-        }
-        return pte;
-    }
-
-    /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
-    public Machine adopted(Machine spec) {
-        Machine updated = spec;
-        for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
-            Mm specified = spec.mms().get(MmId.of(mm));
-            for (int va = 0; specified != null && va < bounds.vas(); va++) {
-                Pte.Present expected = specified.present(Va.of(va));
-                if (expected != null && !expected.dirty() && view.pteDirty(mm, va)) {
-                    updated = updated.withPte(MmId.of(mm), Va.of(va), expected.withDirty(true));
-                }
-            }
-        }
-        return updated;
-    }
-
-    /** The system call or page fault that the process is in the middle of, or null. */
-    private @Nullable Call call(int mm) {
-        Calls calls = view.calls();
-        Va va = Va.of(calls.va(mm));
-        return switch (calls.kind(mm)) {
-            case NONE -> null;
-            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
-            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
-            case PROTECTING ->
-                new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm), calls.sawUntagged(mm));
-            case MOVING ->
-                new Call.Moving(
-                        va,
-                        calls.len(mm),
-                        Va.of(calls.to(mm)),
-                        calls.size(mm),
-                        calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
-                        calls.rollingBack(mm));
-            case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
-            case COLLAPSING ->
-                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
-            case RESERVING ->
-                new Call.Reserving(
-                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
-            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
-            case SWAPPING_IN ->
-                new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), pfn(calls.page(mm)), calls.bypass(mm));
-            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
-        };
-    }
-
     // ---- pages and folios
 
     /** The implementation uses a negative number for "no page". */
-    private @Nullable Pfn pfn(int pfn) {
+    static @Nullable Pfn pfnOrNull(int pfn) {
         return pfn < 0 ? null : Pfn.of(pfn);
     }
 
@@ -573,7 +408,7 @@ public final class Abstraction {
 
     private Folio folio(int pfn) {
         int slot = view.folioSlot(pfn);
-        Pfn to = pfn(view.migrationTo(pfn));
+        Pfn to = pfnOrNull(view.migrationTo(pfn));
         return new Folio(
                 view.order(pfn),
                 view.lock(pfn),
@@ -635,103 +470,16 @@ public final class Abstraction {
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
 
-    // ---- swap slots
-
-    /** The implementation's swap slots. They are the specification's own object if none differs. */
-    private IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        if (differing.isEmpty()) {
-            return spec.slots();
+    private @Nullable FileEntry fileEntry(int offset) {
+        int slot = view.fileSlot(offset);
+        Pfn page = pfnOrNull(view.filePage(offset));
+        if (page != null) {
+            return new FileEntry.Resident(page);
         }
-        return IdMap.of(bounds.slotIds(), id -> {
-            ReportedMachine.Slot slot = differing.get(id);
-            return slot == null
-                    ? spec.slot(id)
-                    : new Slot(slot.state(), slot.content().data());
-        });
+        return slot < 0 ? null : new FileEntry.Swapped(SlotId.of(slot));
     }
 
-    /** The implementation's saved tags. They are the specification's own object if no slot differs. */
-    private TagStore tagStore(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        if (differing.isEmpty()) {
-            return spec.tagStore();
-        }
-        return new TagStore(IdMap.of(bounds.slotIds(), id -> {
-            ReportedMachine.Slot slot = differing.get(id);
-            if (slot == null) {
-                return spec.tagStore().saved().get(id);
-            }
-            return slot.content().tagged() ? slot.content().tags() : null;
-        }));
-    }
-
-    /**
-     * The implementation's slots whose state, data or saved tags are not the specification's. A design may key saved
-     * tags by slot, by address or by file offset, so they are looked up through each user of a slot.
-     */
-    private Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
-        Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
-        // The slots that swap PTEs refer to.
-        for (int mm = 0; mm < bounds.mms(); mm++) {
-            for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
-                if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
-                    int slot = view.pteSlot(mm, va);
-                    compareSavedContent(view.expectedTags(mm, va, slot, tags), SlotId.of(slot), spec, differing);
-                }
-            }
-        }
-        // The slots that the shmem file refers to.
-        for (int offset = 0; offset < bounds.offsets(); offset++) {
-            int slot = view.fileSlot(offset);
-            if (isInUse(slot)) {
-                compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
-            }
-        }
-        // The state of every slot. One that is not in use must be empty.
-        for (SlotId id : bounds.slotIds()) {
-            SlotState state = view.slotState(id.index());
-            Slot specified = spec.slot(id);
-            boolean inUse = state == SlotState.IN_USE;
-            if (state != specified.state()
-                    || !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id))) {
-                Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
-                differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));
-            }
-        }
-        return differing;
-    }
-
-    private boolean isInUse(int slot) {
-        return slot >= 0 && slot < bounds.slots() && view.slotState(slot) == SlotState.IN_USE;
-    }
-
-    /**
-     * Adds a slot to {@code differing} if a swap-in by one of its users would give other content than specified. Each
-     * user may get other tags, and only the first mismatch is kept.
-     *
-     * @param hasTags whether the user's saved tags were found, and read into {@link #tags}
-     */
-    private void compareSavedContent(
-            boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
-        Page specified = ReportedMachine.content(spec, id);
-        Page answer = savedContent(hasTags, id, specified);
-        if (!Objects.equals(answer, specified)) {
-            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, answer));
-        }
-    }
-
-    /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
-    private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
-        int cached = view.cachedAt(slot.index());
-        Page data = specified.withData(cached < 0 ? view.slotData(slot.index()) : 0);
-        if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
-            // The page in the swap cache holds the tags, so saved ones are optional.
-            return data;
-        }
-        if (hasTags && specified.tagged() && specified.tags().are(tags)) {
-            return data.equals(specified) ? specified : data;
-        }
-        return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);
-    }
+    // ---- raw PTEs, for reports
 
     /** The raw values of all non-empty PTEs, keyed by mm and virtual page. */
     public Map<String, Long> words(Machine spec) {

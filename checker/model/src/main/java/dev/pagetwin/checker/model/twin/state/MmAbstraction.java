@@ -1,0 +1,196 @@
+package dev.pagetwin.checker.model.twin.state;
+
+import dev.pagetwin.impl.KernelView;
+import dev.pagetwin.impl.mm.Calls;
+import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Machine;
+import dev.pagetwin.spec.state.AccessFlag;
+import dev.pagetwin.spec.state.Call;
+import dev.pagetwin.spec.state.IdMap;
+import dev.pagetwin.spec.state.Leaf;
+import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.PinnedPage;
+import dev.pagetwin.spec.state.Pte;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.state.Vma;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.checkerframework.checker.nullness.qual.Nullable;
+
+/**
+ * The part of the {@link Abstraction} for address spaces: reads the VMAs, PTEs, pins and calls in progress of the
+ * implementation's processes, and builds the specification's {@link Mm} for each.
+ *
+ * <p>The implementation names processes ({@code mm}) and virtual pages ({@code va}) by plain numbers. A method that
+ * reads one thing at an address returns null if there is none. {@code spec} is the specification's state.
+ */
+final class MmAbstraction {
+    /** The kinds of migration entry, in the order of their reserved swap types. */
+    private static final Pte.Migration.Kind[] MIGRATIONS = Pte.Migration.Kind.values();
+
+    private final KernelView view;
+    private final Bounds bounds;
+
+    MmAbstraction(KernelView view, Bounds bounds) {
+        this.view = view;
+        this.bounds = bounds;
+    }
+
+    /** Compares PTE by PTE, to avoid building an {@link Mm}. */
+    boolean agreesOnMm(MmId id, Machine spec) {
+        int mm = id.index();
+        Mm specified = spec.mms().get(id);
+        if (specified == null || !view.alive(mm)) {
+            return specified == null && !view.alive(mm);
+        }
+        for (int i = 0; i < spec.bounds().vas(); i++) {
+            Va va = Va.of(i);
+            int vaIndex = va.index();
+            Pte expected = specified.ptes().get(va);
+            Pte actual = pte(mm, vaIndex);
+            boolean pteAgrees =
+                    Objects.equals(actual, expected) || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
+            if (!pteAgrees
+                    || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
+                    || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
+                    || !Objects.equals(leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
+                return false;
+            }
+        }
+        return Objects.equals(call(mm), specified.call());
+    }
+
+    /** Builds the address space of a live process. */
+    Mm mm(MmId id, Machine spec) {
+        int mm = id.index();
+        Mm specified = spec.mms().get(id);
+        List<Va> vas = spec.bounds().vaIds();
+        Function<Va, @Nullable Pte> pteAt = va -> {
+            Pte expected = specified == null ? null : specified.ptes().get(va);
+            return tolerateContpteBits(id, pte(mm, va.index()), expected, spec);
+        };
+        return new Mm(
+                IdMap.of(vas, va -> vma(mm, va.index())),
+                IdMap.of(vas, pteAt::apply),
+                specified == null ? IdMap.empty(vas) : specified.ghost(),
+                call(mm),
+                IdMap.of(vas, va -> pin(mm, va.index())),
+                IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
+    }
+
+    private @Nullable PinnedPage pin(int mm, int va) {
+        Pfn page = Abstraction.pfnOrNull(view.pin(mm, va));
+        return page == null ? null : new PinnedPage(page, view.pinWrite(mm, va), view.pinPlaced(mm, va));
+    }
+
+    /** The PMD mapping at an address, or null. */
+    private @Nullable Leaf leaf(int mm, int va, Machine spec) {
+        return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
+    }
+
+    private @Nullable Vma vma(int mm, int va) {
+        if (!view.hasVma(mm, va)) {
+            return null;
+        }
+        int offset = view.vmaOffset(mm, va);
+        return new Vma(
+                view.vmaProt(mm, va),
+                view.vmaMte(mm, va),
+                offset < 0 ? null : Offset.of(offset),
+                view.vmaLocked(mm, va),
+                view.vmaDontCopy(mm, va),
+                view.vmaWipeOnFork(mm, va));
+    }
+
+    private @Nullable Pte pte(int mm, int va) {
+        long pte = view.pte(mm, va);
+        if (PteCodec.isPresent(pte)) {
+            return new Pte.Present(
+                    Pfn.of(PteCodec.pfn(pte)),
+                    PteCodec.prot(pte),
+                    PteCodec.isTagged(pte),
+                    PteCodec.isDirty(pte),
+                    PteCodec.isYoung(pte) ? AccessFlag.YOUNG : AccessFlag.OLD,
+                    PteCodec.isWaiting(pte));
+        }
+        if (PteCodec.isZero(pte)) {
+            return new Pte.Zero(PteCodec.prot(pte).readable(), PteCodec.isTagged(pte));
+        }
+        if (PteCodec.isMigration(pte)) {
+            return new Pte.Migration(
+                    Pfn.of(PteCodec.migrationPfn(pte)),
+                    MIGRATIONS[PteCodec.swapType(pte) - PteCodec.FIRST_RESERVED_TYPE],
+                    PteCodec.migrationDirty(pte));
+        }
+        return PteCodec.isSwap(pte) ? new Pte.Swap(SlotId.of(view.pteSlot(mm, va)), PteCodec.swapExclusive(pte)) : null;
+    }
+
+    /**
+     * Applies the two contpte tolerances to the implementation's PTE: an access flag that the specification leaves
+     * unknown is ignored, and so is a dirty bit that has spread from another PTE of the same folio.
+     *
+     * @param specified the specification's PTE at the same address
+     */
+    private @Nullable Pte tolerateContpteBits(MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
+        if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
+            Pte.Present entry = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
+            boolean dirtyBitHasSpread = view.folds()
+                    && entry.withAge(expected.age()).equals(expected.withDirty(true))
+                    && spec.anyPteDirty(mm, entry.page());
+            return dirtyBitHasSpread ? entry.withDirty(expected.dirty()) : entry;
+        }
+        return pte;
+    }
+
+    /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
+    Machine adopted(Machine spec) {
+        Machine updated = spec;
+        for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
+            Mm specified = spec.mms().get(MmId.of(mm));
+            for (int va = 0; specified != null && va < bounds.vas(); va++) {
+                Pte.Present expected = specified.present(Va.of(va));
+                if (expected != null && !expected.dirty() && view.pteDirty(mm, va)) {
+                    updated = updated.withPte(MmId.of(mm), Va.of(va), expected.withDirty(true));
+                }
+            }
+        }
+        return updated;
+    }
+
+    /** The system call or page fault that the process is in the middle of, or null. */
+    private @Nullable Call call(int mm) {
+        Calls calls = view.calls();
+        Va va = Va.of(calls.va(mm));
+        return switch (calls.kind(mm)) {
+            case NONE -> null;
+            case ZAPPING -> new Call.Zapping(va, Va.of(calls.last(mm)), calls.reason(mm));
+            case FORKING -> new Call.Forking(MmId.of(calls.child(mm)), va);
+            case PROTECTING ->
+                new Call.Protecting(va, Va.of(calls.last(mm)), calls.clearing(mm), calls.sawUntagged(mm));
+            case MOVING ->
+                new Call.Moving(
+                        va,
+                        calls.len(mm),
+                        Va.of(calls.to(mm)),
+                        calls.size(mm),
+                        calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
+                        calls.rollingBack(mm));
+            case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));
+            case COLLAPSING ->
+                new Call.Collapsing(va, view.order(calls.page(mm)), Pfn.of(calls.page(mm)), calls.copied(mm));
+            case RESERVING ->
+                new Call.Reserving(
+                        va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
+            case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
+            case SWAPPING_IN ->
+                new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), Abstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
+            case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
+        };
+    }
+}
