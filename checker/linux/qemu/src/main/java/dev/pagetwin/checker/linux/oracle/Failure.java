@@ -18,11 +18,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param subject the function that crashed, the leak counter that leaked, or the gist of another report; else empty
  * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
+ * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
  * @param mismatch the wrong value, if a process observed one
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
  * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
- * @param message one line that says what was found and what was expected
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
  * @param counterFile the path of the leak counter's file whose read has crashed, or null. It needs no quoting in C
  */

@@ -49,7 +49,11 @@ final class LeakDetector {
     private final List<Program> programs;
     private final Call lastSetup;
 
-    /** @param idleUsage the runner's cache of the counters after a setup alone, to which this detector adds */
+    /**
+     * Creates a detector for programs that run one after the other in one boot.
+     *
+     * @param idleUsage the runner's cache of the counters after a setup alone, to which this detector adds
+      */
     LeakDetector(Runner runner, Map<Call, Usage> idleUsage, List<Program> programs) {
         this.runner = runner;
         this.idleUsage = idleUsage;
@@ -89,6 +93,7 @@ final class LeakDetector {
 
     /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
     private Reading confirm(Usage drift, int readings, Predicate<LeakCounter> needsConfirmation) {
+        // Changes to this map are changes to the drift that is returned.
         Map<LeakCounter, Long> smallestDrift = drift.counters();
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
         // starting point for the second.
@@ -122,7 +127,8 @@ final class LeakDetector {
         Usage before = usageWhenIdle(plainSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
-            Reading reading = runner.next(program, /* profile= */ false).crashed() ? null : readAfter(program.setup());
+            boolean hasCrashed = runner.next(program, /* profile= */ false).crashed();
+            Reading reading = hasCrashed ? null : readAfter(program.setup());
             if (reading == null || reading.crash() != null) {
                 suspects.add(program);
                 break;
@@ -207,6 +213,7 @@ final class LeakDetector {
         return reading.usage();
     }
 
+    /** Takes a reading after a program with this setup has run. */
     private Reading readAfter(Call setup) {
         return runner.readCounters(plainSetup(setup));
     }

@@ -31,9 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A <i>page</i> of a program is a base page or, with hugetlb, a huge page that spans many descriptors.
  *
  * @param descriptors one for each base page under test
- * @param pageSize in bytes
  * @param memory the VMAs that the specification expects
  * @param mm the number of the process
+ * @param pageSize in bytes
  */
 public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize) {
     /** The low bits of a valid page descriptor. */

@@ -127,7 +127,7 @@ public final class ProgramMonitor {
         if (breach == null) {
             return execution;
         }
-        // Runs repeat exactly, so a second one can collect the stacks of the events that turned out to matter.
+        // A second monitor repeats the run to collect the stacks of these events. Its watcher gets no output again.
         List<MmuEvent> breachEvents = new ArrayList<>(List.of(breach.store()));
         MmuEvent flush = breach.flush();
         if (flush != null) {
@@ -260,6 +260,7 @@ public final class ProgramMonitor {
             failure = StateChecks.of(slice.states()).failure();
         }
         if (failure != null) {
+            // The calls of a user's program have no numbers.
             failures.add(failure.at(0));
         }
         if (isFirstRun && passes()) {

@@ -48,17 +48,19 @@ public final class Regression {
             if (completion == null) {
                 continue;
             }
-            Call call = program.calls().get(number - 1);
-            boolean unexpectedError = completion.seen().result() < 0 && !call.has(Arg.ERROR);
-            boolean uncheckedAccess =
-                    program.setup().has(Arg.UNCHECKED) && call.type().access();
-            boolean shortRead =
-                    Compatibility.readsPagemap(call) && completion.seen().result() < call.len();
-            if (unexpectedError || shortRead || uncheckedAccess || call.tagsAddress()) {
+            if (needsComparison(program, program.calls().get(number - 1), completion.seen())) {
                 return true;
             }
         }
         return endsEarly(outcome) || brokenPagingRule(outcome) != null;
+    }
+
+    /** Whether the specification allows what a call has observed, although the base may do better. */
+    private static boolean needsComparison(Program program, Call call, Observation seen) {
+        boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
+        boolean uncheckedAccess = program.setup().has(Arg.UNCHECKED) && call.type().access();
+        boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
+        return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
     }
 
     private static @Nullable Failure brokenPagingRule(Outcome outcome) {

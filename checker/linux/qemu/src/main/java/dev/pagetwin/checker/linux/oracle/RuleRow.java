@@ -10,12 +10,12 @@ import java.util.stream.Stream;
  * One row of the table that lists the rules for page tables, and says how each is checked and tested. A rule is tested
  * by a <i>seeded bug</i>: a deliberate bug, in a kernel or in the model, that breaks it.
  *
- * @param bug the seeded bug of a kernel, as a case of {@code cases.toml}
- * @param modelBug a seeded bug of the model; empty if the model cannot have one
- * @param model how the model is checked for it, or why it is not
  * @param name the rule's title
  * @param sentence the rule in words
  * @param onKernels how the rule is checked on a kernel
+ * @param bug the seeded bug of a kernel, as a case of {@code cases.toml}
+ * @param modelBug a seeded bug of the model; empty if the model cannot have one
+ * @param model how the model is checked for it, or why it is not
  */
 public record RuleRow(String name, String sentence, KernelCheck onKernels, String bug, String modelBug, String model) {
     // The texts for the component "model" that are not specific to one rule.

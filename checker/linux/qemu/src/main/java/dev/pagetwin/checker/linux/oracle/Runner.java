@@ -296,8 +296,8 @@ public final class Runner implements AutoCloseable {
     /**
      * Continues a paused program, and pauses it again.
      *
-     * @param unchecked whether the specification leaves one of the calls undefined, so that only crashes count
      * @param program the paused program with further calls appended
+     * @param unchecked whether the specification leaves one of the calls undefined, so that only crashes count
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
      */

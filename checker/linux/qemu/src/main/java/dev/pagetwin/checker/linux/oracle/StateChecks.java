@@ -230,17 +230,24 @@ public record StateChecks(
     }
 
     private static String describe(GuestState guest, Mapping mapping) {
-        String target = Stream.concat(
-                        guest.slots().stream()
-                                .filter(slot -> slot.entry() == mapping.slot())
-                                .map(slot -> describe(guest, slot)),
-                        guest.frames().stream()
-                                .filter(frame -> frame.pfn() == mapping.pfn())
-                                .map(frame -> describe(guest, frame)))
-                .findFirst()
-                .orElse("");
+        String target = describeTarget(guest, mapping);
         return "the entry 0x" + Long.toHexString(mapping.descriptor()) + " for address 0x"
                 + Long.toHexString(mapping.address()) + " refers to " + target;
+    }
+
+    /** Describes the swap slot or the frame that a mapping refers to; empty if the plugin has not read it. */
+    private static String describeTarget(GuestState guest, Mapping mapping) {
+        for (GuestState.Slot slot : guest.slots()) {
+            if (slot.entry() == mapping.slot()) {
+                return describe(guest, slot);
+            }
+        }
+        for (Frame frame : guest.frames()) {
+            if (frame.pfn() == mapping.pfn()) {
+                return describe(guest, frame);
+            }
+        }
+        return "";
     }
 
     private static String describe(GuestState guest, Frame frame) {

@@ -91,7 +91,8 @@ public final class Bugs {
                 .filter(bug -> bug.isNew() && bug.finding().failure().sameAs(raw.failure()))
                 .toList();
         int shrinks = raw.failure().source() == Failure.Source.OBSERVATION ? SHRINKS_PER_NEW_FAILURE : 1;
-        if (sameTitle.stream().mapToInt(Bug::count).sum() >= shrinks && !mayBeAnotherBug(raw, sameTitle)) {
+        boolean hasEnoughExamples = sameTitle.stream().mapToInt(Bug::count).sum() >= shrinks;
+        if (hasEnoughExamples && !mayBeAnotherBug(raw, sameTitle)) {
             return seenAgain(sameTitle.get(0));
         }
         Runnable discardSaved = listener.save(raw);

@@ -270,10 +270,12 @@ public final class Judge {
         return known.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
+    /** Judges a failure that repeats, by running it on the base before and after shrinking. */
     private Judgement againstBase(Runner unpatched, Finding found, boolean shrink, List<Attempt> log) {
         if (failsAlikeAndLog(unpatched, found, Question.SAME_PROGRAM, log)) {
             return sameOnBase(found);
         }
+        // If the base has the same wrong value, but not the crash after it, judge that crash instead.
         Finding crash = found.findNewCrash(tested, unpatched);
         if (crash != null) {
             return decide(crash, shrink, log);
@@ -368,6 +370,7 @@ public final class Judge {
         return known.isListed(finding);
     }
 
+    /** Records that the base has a failure, and returns the judgement that says so. */
     private Known sameOnBase(Finding finding) {
         known.confirm(Signature.of(finding.failure()));
         known.addExample(finding);

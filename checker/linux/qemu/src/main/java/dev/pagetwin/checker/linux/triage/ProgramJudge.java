@@ -58,8 +58,8 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
      * One thing that has gone wrong in the first run.
      *
      * @param name identifies the problem, and is the same in each run
-     * @param failure the kernel's, or null if it is the program that complains
      * @param text the full description
+     * @param failure the kernel's, or null if it is the program that complains
      */
     public record Problem(
             String name, String text, @Nullable Failure failure, Blame blame) {}
@@ -72,6 +72,8 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
         Execution onBase = unpatched == null ? null : unpatched.at(0);
+        
+        // First the failures of the kernel, and then the complaints of the program.
         List<Problem> problems = new ArrayList<>();
         for (Failure failure : run.failures()) {
             Predicate<Execution> shows = other -> other.failures().stream()

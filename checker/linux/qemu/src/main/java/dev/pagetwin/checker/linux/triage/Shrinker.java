@@ -129,12 +129,12 @@ public final class Shrinker {
         return new Shrinker(runner, kernel, stop, start, runCandidate, unused -> false).smallest(start);
     }
 
+    /** Tries all edits in order, and returns the smallest finding that fails. */
     private Finding smallest(Finding start) {
         cutAfterFailure();
         dropEarlierPrograms();
         dropSlowCalls();
-        // Do this before any call is dropped. With fewer calls, an injected failure could hit a bug of the base
-        // instead.
+        // This comes before calls are dropped. Otherwise only an old bug on an error path might be left.
         attempt(mapSetupAndCalls(Shrinker::withoutRaceAndInjection));
         dropOtherPages();
         cutAfterCause();
@@ -192,14 +192,21 @@ public final class Shrinker {
         return adoptIfFailing(candidate) || adoptWithShiftedRace(candidate);
     }
 
+    /** The cost of all runs since shrinking began. */
+    private long spent() {
+        return runner.cost() - costAtStart;
+    }
+
     private boolean isOutOfBudget() {
-        return shouldGiveUp() || runner.cost() - costAtStart > (isStall() ? BUDGET_IF_STALL : BUDGET);
+        return shouldGiveUp() || spent() > (isStall() ? BUDGET_IF_STALL : BUDGET);
     }
 
     /** Whether shrinking is interrupted, or has used up the small budget for what looks like a known bug. */
     private boolean shouldGiveUp() {
-        return stop.requested()
-                || runner.cost() - costAtStart > BUDGET_IF_KNOWN && looksKnown.test(new Finding(earlier, program, failure));
+        if (stop.requested()) {
+            return true;
+        }
+        return spent() > BUDGET_IF_KNOWN && looksKnown.test(new Finding(earlier, program, failure));
     }
 
     /** Whether a candidate has calls, the kernel supports them, and all its programs can run in one boot. */
@@ -213,7 +220,7 @@ public final class Shrinker {
     }
 
     /**
-     * Tries a candidate that has passed again, with other delays in its last race, since an edit shifts the race's
+     * Retries a candidate that did not fail, with other delays in its last race, since an edit shifts the race's
      * window a little. This is only worth it if the edit shortens a program that is short already.
      */
     private boolean adoptWithShiftedRace(Finding candidate) {
@@ -230,7 +237,8 @@ public final class Shrinker {
         for (int shift : RACE_SHIFTS) {
             int delay =
                     Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
-            if (adoptIfFailing(candidate.with(candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay))))) {
+            Program shifted = candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay));
+            if (adoptIfFailing(candidate.with(shifted))) {
                 return true;
             }
         }
@@ -269,6 +277,7 @@ public final class Shrinker {
         return attempt(Program.of(program.setup(), steps));
     }
 
+    /** Tries to do without the earlier programs: without all of them, and then without each. */
     private void dropEarlierPrograms() {
         // A failure that names no call, such as a leak, may come from any of the programs. Try each as the last one.
         for (int i = 0; failure.call() == 0 && i < earlier.size(); i++) {
@@ -304,6 +313,7 @@ public final class Shrinker {
         }
     }
 
+    /** Drops the calls after the failing one. */
     private void cutAfterFailure() {
         if (failure.call() > 0) {
             attempt(ProgramSlice.through(program, failure.call()));
@@ -440,10 +450,14 @@ public final class Shrinker {
         trimAddressSpace();
     }
 
+    /** Replaces each kind of reclaim by an {@code MADV_PAGEOUT} of all pages, whose effect is predictable. */
     private void replaceReclaimByPageout() {
-        attempt(mapSetupAndCalls(call -> CallTable.row(call.type()).simpler() == CallType.RECLAIM
-                ? call.as(CallType.PAGEOUT).with(Arg.LEN, program.setup().get(Arg.PAGES))
-                : call));
+        int allPages = program.setup().get(Arg.PAGES);
+        attempt(mapSetupAndCalls(call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call));
+    }
+
+    private static boolean isReclaim(Call call) {
+        return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
     }
 
     /** Resets one argument at a time, in all calls together. */
@@ -473,6 +487,7 @@ public final class Shrinker {
         }
     }
 
+    /** Returns a program with these settings of its setup at their defaults. */
     private static Program without(List<Arg> settings, Program original) {
         Call setup = original.setup();
         for (Arg setting : settings) {
@@ -483,9 +498,12 @@ public final class Shrinker {
 
     /** Moves {@code PROT_MTE} from mprotect to mmap. */
     private void enableMteAtMmap() {
-        attempt(mapSetupAndCalls(call -> call.type() == CallType.MMAP || call.type() == CallType.MPROTECT
-                ? call.with(Arg.MTE, call.type() == CallType.MMAP && program.uses(Arg.MTE))
-                : call));
+        boolean usesMte = program.uses(Arg.MTE);
+        attempt(mapSetupAndCalls(call -> switch (call.type()) {
+            case MMAP -> call.with(Arg.MTE, usesMte);
+            case MPROTECT -> call.with(Arg.MTE, false);
+            default -> call;
+        }));
     }
 
     /** Replaces each call by a simpler variant, from the last call backwards, for as long as one still fails. */
@@ -533,10 +551,12 @@ public final class Shrinker {
      * call that no longer races or gets a signal also loses its delay.
      */
     private static Call reset(Call call, Arg arg) {
-        Call plain = call.with(arg, arg == Arg.DATA || arg == Arg.TAG ? Math.min(1, call.get(arg)) : arg.min());
+        boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;
+        Call plain = call.with(arg, isStoredValue ? Math.min(1, call.get(arg)) : arg.min());
         return plain.has(Arg.RACE) || plain.has(Arg.KILL) ? plain : plain.with(Arg.DELAY, 0);
     }
 
+    /** Returns the program with a change applied to its setup and to each call. */
     private Program mapSetupAndCalls(UnaryOperator<Call> change) {
         return new Program(
                 change.apply(program.setup()),

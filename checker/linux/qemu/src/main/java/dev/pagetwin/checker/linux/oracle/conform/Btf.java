@@ -46,8 +46,8 @@ final class Btf {
     /**
      * One type.
      *
-     * @param items where its {@code count} members or enumerators start in the data
      * @param size the size of a structure or union, in bytes
+     * @param items where its {@code count} members or enumerators start in the data
      */
     private record Type(int kind, int size, int count, int items) {
         /** The position after this type's items, where the next type starts. */

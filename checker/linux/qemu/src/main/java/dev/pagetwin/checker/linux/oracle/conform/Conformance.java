@@ -72,8 +72,8 @@ public final class Conformance {
     /**
      * The size of the search for one workload.
      *
-     * @param exhausted whether it ended because the last calls led to no new state
      * @param depth how many calls deep it went after the start
+     * @param exhausted whether it ended because the last calls led to no new state
      */
     record Searched(String workload, int states, int calls, int depth, boolean exhausted) {
         /** Adds another case of the same test. */
@@ -90,12 +90,12 @@ public final class Conformance {
     /**
      * A state in which both sides agree.
      *
-     * @param memory the state of the system call specification, which tells what calls are defined
-     * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
-     * @param limits the known differences from Linux that the model has run into in these calls
      * @param calls the calls that lead to it
+     * @param memory the state of the system call specification, which tells what calls are defined
      * @param pages the compared pages, as Linux shows them
      * @param model the states of the model that show the same pages
+     * @param ignored the {@link Mismatch#MINOR} flags in which an earlier call has differed
+     * @param limits the known differences from Linux that the model has run into in these calls
      */
     private record Node(
             List<Call> calls,
@@ -140,6 +140,7 @@ public final class Conformance {
     /** From how many end states of one litmus test the search goes on. Each costs up to a few hundred calls. */
     static final int MAX_FOLLOWED = 4;
 
+    /** The dirty bits of a PTE and of a folio. */
     private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
     private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
@@ -199,15 +200,9 @@ public final class Conformance {
         for (; depth < maxDepth && !level.isEmpty(); depth++) {
             level = expand(model, level, workload.calls(), visited);
         }
-        searched.merge(
-                workload.name(),
-                new Searched(
-                        workload.name(),
-                        visited.size(),
-                        comparedCalls - comparedBefore,
-                        depth,
-                        depth > 0 && level.isEmpty()),
-                Searched::plus);
+        boolean exhausted = depth > 0 && level.isEmpty();
+        Searched size = new Searched(workload.name(), visited.size(), comparedCalls - comparedBefore, depth, exhausted);
+        searched.merge(workload.name(), size, Searched::plus);
     }
 
     /** Compares the calls of a workload's start. Returns the node after them, or nothing if they were cut short. */
@@ -300,10 +295,11 @@ public final class Conformance {
             // If only minor flags differ, go on, and ignore them from here on.
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
-            Set<WorkloadModel.State> close = resultsByPages(model, ends, ignored).get(without(ignored, observed));
-            return close == null
+            List<AbstractPage> masked = without(ignored, observed);
+            Set<WorkloadModel.State> nearlyAgreeing = resultsByPages(model, ends, ignored).get(masked);
+            return nearlyAgreeing == null
                     ? null
-                    : new Node(program.calls(), memory, without(ignored, observed), close, ignored, limits);
+                    : new Node(program.calls(), memory, masked, nearlyAgreeing, ignored, limits);
         }
         // Record the arrows that the call must have taken. A call that has changed no page is no evidence for any.
         if (!without(DIRTY, observed).equals(without(DIRTY, node.pages()))) {

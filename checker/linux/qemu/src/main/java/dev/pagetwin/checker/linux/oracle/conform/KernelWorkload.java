@@ -25,11 +25,11 @@ import java.util.stream.Stream;
  * the model, each of which stands for half of the real ones; see {@link #scale()}.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
+ * @param calls the calls to try in each state after the start
  * @param depth the most calls after the start
  * @param everyPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
  *     makes the usual choices, as in a litmus test
  * @param recorded whether CI runs the workload, and the transitions of the state diagrams that it shows are recorded
- * @param calls the calls to try in each state after the start
  */
 public record KernelWorkload(
         String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {

@@ -20,11 +20,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param program the calls that lead to it; the last one makes the change
  * @param address the first page that differs, such as {@code A0}
+ * @param before that page before the call
+ * @param linux that page after the call, on Linux
  * @param model that page in the closest of the model's results, or null if the model cannot finish the call
  * @param failure the title of the check that Linux has failed, or empty
  * @param limitsMet the known differences from Linux that the model has run into in these calls
- * @param before that page before the call
- * @param linux that page after the call, on Linux
  */
 record Mismatch(
         Program program,

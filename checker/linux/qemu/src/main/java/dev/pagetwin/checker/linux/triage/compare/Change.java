@@ -24,12 +24,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * groups the transitions in which one observable differs from the base, the kernel without the patch. Its
  * <i>example</i> is the shortest of them that was confirmed.
  *
+ * @param difference how the observable differs in the example
  * @param state the state after the example
  * @param program the calls of the example, without those that observe it
- * @param others the names of the further observables that differ in the example
- * @param difference how the observable differs in the example
  * @param counterexample the example with the observing calls, for a replay
  * @param transitions all transitions of the group
+ * @param others the names of the further observables that differ in the example
  */
 public record Change(
         Difference difference,

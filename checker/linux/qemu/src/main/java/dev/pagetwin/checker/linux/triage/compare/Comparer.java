@@ -20,8 +20,8 @@ import java.util.List;
  * Runs transitions on the patched kernel and on its base after a search, to confirm and simplify their differences. A
  * transition is one call in one state.
  *
- * @param failures receives the failures that the patched kernel shows meanwhile
  * @param corpus the states and transitions of the search
+ * @param failures receives the failures that the patched kernel shows meanwhile
  */
 record Comparer(Corpus corpus, Runner patched, Runner base, Worker worker, Stop stop, List<JobResult.Failed> failures) {
     Capabilities features() {

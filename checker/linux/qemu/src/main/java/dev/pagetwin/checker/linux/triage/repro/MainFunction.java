@@ -45,6 +45,12 @@ final class MainFunction {
     /** Failures are injected into twice as many allocations as the recorded fail-nth, and into this many more. */
     private static final int SPARE_ALLOCATIONS = 8;
 
+    /** Matches the names of the calls whose range the ABI allows to be given as a tagged pointer. */
+    private static final String TAKES_TAGGED_POINTER =
+            "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
+
+    private static final int SMALLEST_PAGE_SIZE = 4096;
+
     private final KernelCex cex;
     private final Program program;
 
@@ -144,10 +150,11 @@ final class MainFunction {
         if (injected.size() > 1) {
             throw new NoShortForm("it needs injected failures in several calls");
         }
+        int lastFailNth = 2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS;
+        // Once all children have passed, so has the test, unless the code of ParentCheck has yet to decide.
         boolean hasParentCheck = cex.finding().failure().mismatch() == null;
         return List.of(
-                "if (!with_each_failure(" + (2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS) + "))",
-                hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
+                "if (!with_each_failure(" + lastFailNth + "))", hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
     }
 
     /**
@@ -155,11 +162,11 @@ final class MainFunction {
      * executor does.
      */
     private void addInjected(Call call) throws NoShortForm {
-        boolean isRepeated = !INSTRUCTIONS.contains(call.type())
-                && !call.type().invisible()
-                && (!program.setup().has(Arg.UNCHECKED) || call.type() == CallType.FORK);
+        boolean isVisibleSyscall = !INSTRUCTIONS.contains(call.type()) && !call.type().invisible();
+        // In an unchecked program, later calls rely only on a fork.
+        boolean isReliedOn = !program.setup().has(Arg.UNCHECKED) || call.type() == CallType.FORK;
         add("fail_nth(nth);");
-        if (isRepeated) {
+        if (isVisibleSyscall && isReliedOn) {
             add("int error = ERROR_OF(" + expression(call) + ");");
             add("fail_nth(0);");
             add("if (error)");
@@ -302,23 +309,39 @@ final class MainFunction {
         if (wrong.page() > 0) {
             addCall(call.with(Arg.LEN, wrong.page()), /* succeeds= */ true);
         }
-        Call last = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
-        Fault[] faults = Fault.values();
-        if (wrong.kind() != Kind.WRONG_FAULT) {
-            boolean tags = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
-            Call read = call.type() != CallType.READ ? last : last.as(tags ? CallType.LDG : CallType.LOAD);
-            addVerdictForValues(expression(read.with(Arg.GRANULE, wrong.granule())), tags ? "tag" : "data", wrong.allowed());
-        } else if (INSTRUCTIONS.contains(call.type())) {
+        Call wrongAccess = call.with(Arg.VA, call.va() + wrong.page()).with(Arg.LEN, 1);
+        if (wrong.kind() == Kind.WRONG_FAULT) {
+            addFaultCheck(wrongAccess, wrong);
+        } else {
+            addContentCheck(wrongAccess, wrong);
+        }
+    }
+
+    /** Adds a read of the one granule whose data or tag is wrong, and its check. */
+    private void addContentCheck(Call access, Mismatch wrong) throws NoShortForm {
+        boolean tags = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
+        Call read = access;
+        if (access.type() == CallType.READ) {
+            // A "read" gets both data and tags, and only one of them is checked.
+            read = access.as(tags ? CallType.LDG : CallType.LOAD);
+        }
+        String code = expression(read.with(Arg.GRANULE, wrong.granule()));
+        addVerdictForValues(code, tags ? "tag" : "data", wrong.allowed());
+    }
+
+    /** Adds an access that has wrongly faulted or not faulted, and its check. */
+    private void addFaultCheck(Call access, Mismatch wrong) throws NoShortForm {
+        Fault found = Fault.values()[(int) wrong.found()];
+        if (INSTRUCTIONS.contains(access.type())) {
+            Fault expected = Fault.values()[wrong.allowed().get(0).intValue()];
+            // The handler of catch_faults() stores the signal in "caught".
             add("caught = 0;");
-            addCall(last, /* succeeds= */ true);
-            addVerdict(
-                    "caught",
-                    "signal",
-                    signalName(faults[wrong.allowed().get(0).intValue()]),
-                    "value != " + signalName(faults[(int) wrong.found()]));
+            addCall(access, /* succeeds= */ true);
+            addVerdict("caught", "signal", signalName(expected), "value != " + signalName(found));
         } else {
             // A system call reports a fault as an error. Expect the opposite of what was recorded.
-            addVerdictForValues(expression(last) + " == -1", "errors", List.of(faults[(int) wrong.found()] == Fault.NONE ? 1L : 0L));
+            long expectedErrors = found == Fault.NONE ? 1 : 0;
+            addVerdictForValues(expression(access) + " == -1", "errors", List.of(expectedErrors));
         }
     }
 
@@ -388,17 +411,21 @@ final class MainFunction {
         String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
 
+        
+        // Addresses and stored values.
         values.put("pointer", tagged("PAGE({va})", rangeTag(call)));
         values.put("range", tagged("PAGE({va})", rangeTag(call)) + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
         values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
         values.put("value", storedValue(call, granule));
         values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
+        
+        // Facts about the whole program, for helpers.txt. A flag is 0 or 1.
         values.put("name", cex.finding().failure().title().replaceAll("[^\\w :.-]", "_"));
         values.put("page-size", cex.pageSize());
         values.put("unit", unit);
         values.put("unit-kb", unit / 1024);
-        values.put("spread", unit > 4096 ? 1 : 0);
+        values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
         // The huge pages for the file, and for a copy and a reservation in each process.
         values.put(
                 "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
@@ -408,6 +435,7 @@ final class MainFunction {
         return values;
     }
 
+    /** Whether a call may store data that stands for pseudo-random bytes; see {@link Content#NOISE}. */
     private static boolean storesNoise(Call call) {
         return call.type().takes(Arg.DATA) && (call.get(Arg.DATA) >= Content.NOISE || call.is(Arg.VARY, "by-granule"));
     }
@@ -417,9 +445,7 @@ final class MainFunction {
      * take a tagged pointer gets tag 1, unless it has its own.
      */
     private int rangeTag(Call call) {
-        boolean takesTag = call.type()
-                .text()
-                .matches("madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice");
+        boolean takesTag = call.type().text().matches(TAKES_TAGGED_POINTER);
         return program.uses(Arg.TAGGED) && takesTag && !call.has(Arg.VA_TAG) ? 1 : call.get(Arg.VA_TAG);
     }
 

@@ -31,8 +31,8 @@ import java.util.Map;
  * program, but uses that only after compiling it and seeing it fail with the series and pass without. Otherwise it
  * falls back to the long {@link CReproducer}. Nothing that goes wrong here changes a verdict.
  *
- * @param scratch a directory for temporary files
  * @param builder compiles C programs for the guest
+ * @param scratch a directory for temporary files
  */
 public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /** Matches all of /proc/swaps. Group 1 is the path of the first swap device. */

@@ -17,11 +17,11 @@ import java.util.Set;
  * Chooses which pages of a failing program a {@link TimelineReader} reads, and after which steps. Each reading costs a
  * run, so a long program is read only in its last steps, and a large mapping only in its most telling pages.
  *
+ * @param pauses the steps after which the pages are read
  * @param pages ascending; they are read in every process
  * @param partial whether a mapped page or an early call is left out
- * @param notes what is left out
- * @param pauses the steps after which the pages are read
  * @param readsContent whether data and tags are read too
+ * @param notes what is left out
  */
 record ReadingPlan(
         Finding finding,

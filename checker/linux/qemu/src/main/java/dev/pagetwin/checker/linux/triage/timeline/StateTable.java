@@ -83,7 +83,9 @@ public record StateTable(
         Failure failure = finding.failure();
         int stallingCall = failure.kind() == Failure.Kind.STALL ? failure.call() : 0;
         Timeline testedTimeline = new TimelineReader(plan, savedAfter, tested).read(stallingCall, stop);
-        Timeline baseTimeline = base == null ? Timeline.NONE : new TimelineReader(plan, savedAfter, base).read(0, stop);
+        Timeline baseTimeline = base == null
+                ? Timeline.NONE
+                : new TimelineReader(plan, savedAfter, base).read(/* stallingCall= */ 0, stop);
         // Without a base, the tested kernel itself may be a released one.
         Timeline released = base == null ? testedTimeline : baseTimeline;
         if (released.sensitive()) {
@@ -212,7 +214,8 @@ public record StateTable(
 
     /** The rows that differ, each at the first call after which it differs in that way. */
     private List<Difference> differences() {
-        Map<List<String>, Difference> differences = new LinkedHashMap<>();
+        record Key(String pages, String base, String patch) {}
+        Map<Key, Difference> differences = new LinkedHashMap<>();
         steps.forEach((call, rows) -> {
             for (PageRow row : rows) {
                 List<PageField> fields = row.base().differences(row.tested());
@@ -220,7 +223,7 @@ public record StateTable(
                     String base = describe(row.base(), row.tested(), fields);
                     String patch = describe(row.tested(), row.base(), fields);
                     differences.putIfAbsent(
-                            List.of(row.pages(), base, patch), new Difference(call, row.pages(), base, patch));
+                            new Key(row.pages(), base, patch), new Difference(call, row.pages(), base, patch));
                 }
             }
         });
