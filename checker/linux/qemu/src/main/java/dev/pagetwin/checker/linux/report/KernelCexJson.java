@@ -13,7 +13,15 @@ import java.util.List;
 import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A kernel counterexample as JSON. Each call has all its arguments, defaults included. */
+/**
+ * A kernel counterexample as {@code linux show --json} prints it. The names of the components are the JSON keys.
+ *
+ * @param kernel the release on which the failure was found
+ * @param replay the command that replays the counterexample
+ * @param earlier the programs that must run first in the same boot
+ * @param setup the call that prepares the failing program
+ * @param calls the other calls of the failing program, each with all its arguments, defaults included
+ */
 public record KernelCexJson(
         String kernel,
         int pageSize,

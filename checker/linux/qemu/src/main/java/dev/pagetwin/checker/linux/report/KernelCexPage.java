@@ -23,9 +23,23 @@ import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The HTML report of a kernel counterexample. It is self-contained and has no script. */
+/**
+ * Renders the HTML report of a kernel counterexample, which is a failing program of system calls. The page has the
+ * failure, a table with a row for each call and the VMAs and pages that it changed, and the kernel's stack. It is
+ * self-contained and has no script.
+ *
+ * <p>This class fills a map for the template {@code kernel-cex.mustache}, which reads the keys of the map and the
+ * components of the private records by name.
+ */
 public final class KernelCexPage {
-    // The parts of kernel-cex.mustache.
+    
+
+    /**
+     * A row of the table: one call, or calls that race.
+     *
+     * @param lines the pages that the step has changed
+     * @param firstDifference whether the kernels with and without the patch first differ after this step
+     */
     private record StepRow(
             List<CallLine> calls,
             List<String> remarks,
@@ -33,8 +47,16 @@ public final class KernelCexPage {
             boolean fails,
             boolean firstDifference) {}
 
+    /**
+     * A call in a row.
+     *
+     * @param n its number, from 1
+     * @param racing whether it races with the call above it
+     * @param here whether it is the failing call
+     */
     private record CallLine(int n, String call, boolean racing, boolean here) {}
 
+    /** An event that led to a broken TLB rule, with the page table entry after it, and what the TLB may then hold. */
     private record EventRow(String what, String table, List<TlbLine> held) {}
 
     private record TlbLine(String text, boolean stale) {}
@@ -112,6 +134,7 @@ public final class KernelCexPage {
         return model;
     }
 
+    /** Adds the values that lay out the table of pages. */
     private static void putTable(Map<String, Object> model, StateTable table, Program program) {
         model.put("hasPages", !table.steps().isEmpty());
         model.put("hasBase", table.hasBase() && !table.steps().isEmpty());
@@ -119,7 +142,9 @@ public final class KernelCexPage {
         model.put(
                 "columns",
                 Stream.of(PageField.Group.values()).map(PageField.Group::title).toList());
-        model.put("width", PageField.Group.values().length + (table.hasBase() ? 2 : 1));
+        // One column names the pages, and with a base another names the kernel.
+        int labelColumns = table.hasBase() ? 2 : 1;
+        model.put("width", PageField.Group.values().length + labelColumns);
         model.put("differingCall", table.firstDifference());
         model.put("gap", table.gap());
         model.put("notes", table.notes());
@@ -140,10 +165,12 @@ public final class KernelCexPage {
     }
 
     /**
-     * A row for each step, with the VMAs and pages that it has changed. {@code failing} is the number of the failing
-     * call.
+     * Returns a row for each step of the program. The VMAs are those that the specification predicts, and the pages are
+     * those that were read from the kernel.
+     *
+     * @param failingCall the number of the failing call
      */
-    private static List<StepRow> steps(Program program, int failing, StateTable table) {
+    private static List<StepRow> steps(Program program, int failingCall, StateTable table) {
         List<StepRow> rows = new ArrayList<>();
         Memory before = Memory.initial(program.setup());
         int number = 1;
@@ -153,10 +180,10 @@ public final class KernelCexPage {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }
 
-            boolean fails = failing >= number && failing < number + step.calls().size();
+            boolean fails = failingCall >= number && failingCall < number + step.calls().size();
             List<CallLine> calls = new ArrayList<>();
             for (Call call : step.calls()) {
-                calls.add(new CallLine(number, call.toString(), !calls.isEmpty(), number == failing));
+                calls.add(new CallLine(number, call.toString(), /* racing= */ !calls.isEmpty(), number == failingCall));
                 number++;
             }
             int last = number - 1;
@@ -174,6 +201,7 @@ public final class KernelCexPage {
         return rows;
     }
 
+    /** Returns a remark for each process that a step has ended, or whose VMAs it has changed. */
     private static List<String> changedVmas(Memory before, Memory after) {
         List<String> changed = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -186,7 +214,10 @@ public final class KernelCexPage {
         return changed;
     }
 
-    /** Describes the VMAs of a process, merging neighbouring pages that have the same attributes. */
+    /**
+     * Describes the VMAs of a process, such as {@code 0-3 rw} and further attributes. The specification keeps the
+     * attributes for each page, so runs of equal pages are merged here.
+     */
     private static List<String> vmas(Memory memory, int mm) {
         if (!memory.alive(mm)) {
             return List.of();
@@ -195,6 +226,7 @@ public final class KernelCexPage {
         int first = 0;
         for (int end = 1; end <= memory.pages(); end++) {
             Vma vma = memory.vma(mm, first);
+            // The page at "end" continues the VMA if it has the same attributes, and the next offset in the file.
             Vma continued = new Vma(vma.backing(), vma.advanced(end - first).offset(), vma.flags());
             if (end == memory.pages() || !memory.vma(mm, end).equals(continued)) {
                 if (vma.mapped()) {

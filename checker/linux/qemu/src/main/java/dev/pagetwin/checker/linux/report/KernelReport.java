@@ -27,15 +27,23 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * All that a command on a kernel has found, for the terminal, the report file, JSON and HTML. The worst comes first.
- * The terminal may leave out whole statements, and then counts them; no statement is cut.
+ * The finished report of a command on a kernel, and its rendering as text, JSON and HTML. {@link KernelSummary}
+ * collects its contents during the run.
+ *
+ * <p>The text is a list of {@link Note}s in rows, one row for each {@link Topic}, with the topic as a label at the
+ * left. It has two lengths. The <em>complete</em> form has every note, and goes to the report file and to JSON. The
+ * <em>brief</em> form is for the terminal: it leaves out minor notes, and ends a long row with "and 3 more". A note is
+ * never cut.
+ *
+ * <p>A "behaviour change" is a difference from the base (the kernel without the patch) that the specification allows.
  *
  * @param patch the title of the series; empty without one
- * @param tests they alone decide the verdict
+ * @param tests the results, which alone decide the verdict
  * @param compared those of the tests that are behaviour changes and do not fail; null if nothing was compared
- * @param caveats what the verdict's line names although it does not fail the run, such as {@code 2 new warnings}
+ * @param caveats remarks for the verdict's line that do not fail the run, such as {@code 2 new warnings}
  * @param coverage null without a series
  * @param search null if there was none
+ * @param counters the statistics that end the complete report, by their labels
  * @param passed what a PASS says, such as {@code no new failure}
  */
 public record KernelReport(
@@ -49,22 +57,34 @@ public record KernelReport(
         Map<String, Long> counters,
         String passed) {
     private static final int LABEL_WIDTH = 10;
-    /** The rest of 78 columns, or one longer word. */
+
+    /**
+     * One line of wrapped text: up to 68 characters that end with a word, or else a single longer word. With the label,
+     * that makes 78 columns.
+     */
     private static final Pattern LINE = Pattern.compile("\\S.{0,67}(?= |$)|\\S+");
 
+    /** The notes that a long row keeps in the brief form. */
     private static final int NOTES_SHOWN = 5;
+
+    /** The behaviour changes that the brief form shows. */
     private static final int CHANGES_SHOWN = 3;
 
     /** The rows that say what a run has not tested. */
-    private static final Set<Topic> GAPS =
+    private static final Set<Topic> UNTESTED_TOPICS =
             Set.of(Topic.UNTESTED, Topic.SKIPPED, Topic.UNCOUNTED, Topic.LAYOUT, Topic.LEFT_OUT);
 
     /** Decides where a note is shown. The complete report and JSON have every note. */
     public enum Relevance {
+        /** Specific to this run, and shown everywhere. */
         THIS_RUN,
-        /** A bug of the base, or a limit that does not depend on the patch. */
+
+        /**
+         * A bug of the base, or a limit that does not depend on the patch. The terminal omits it if a series passes.
+         */
         BACKGROUND,
-        /** Never on the terminal's summary. */
+
+        /** Shown only in the complete form. */
         DETAIL
     }
 
@@ -75,7 +95,13 @@ public record KernelReport(
         }
     }
 
-    /** A search: how much it has tested, and its parts of the JSON and the HTML report. */
+    /**
+     * The description of a search.
+     *
+     * @param extent how much it has tested, such as {@code 900 transitions, 80 schedules}
+     * @param json makes its part of the JSON report
+     * @param matrix makes the data of its tables in the HTML report
+     */
     public record Searched(String extent, Supplier<Record> json, Supplier<Record> matrix) {}
 
     /** The same report with more notes, and more details in its tests. {@code explain} must keep each verdict. */
@@ -92,32 +118,38 @@ public record KernelReport(
                 passed);
     }
 
-    /** Writes the complete report to {@code --out}. The terminal gets it too if {@code verbose}, or if that fails. */
+    /**
+     * Writes the complete report to {@code --out}, and returns the result for the terminal. That has the brief form,
+     * unless {@code verbose} is set or the file cannot be written.
+     */
     public RunResult written(RunContext context, boolean verbose) {
         Path file = context.out().resolve(TreeFiles.REPORT);
-        boolean written = context.tryWrite(() -> Output.write(file, text()));
-        List<String> lines = new ArrayList<>(verbose || !written ? complete() : forTerminal());
+        boolean written = context.tryWrite(() -> Output.write(file, fileText()));
+        List<String> lines = new ArrayList<>(verbose || !written ? completeLines() : forTerminal());
         if (written) {
             lines.add("complete report: " + file);
         }
-        return rendered(lines);
+        return toResult(lines);
     }
 
-    /** How much was tested tells what a PASS is worth. Below a FAIL, it would only push the bug off the screen. */
+    /**
+     * The brief form, trimmed to suit the verdict. The notes on what was and was not tested tell what a PASS is worth.
+     * Below a FAIL they would only push the bug off the screen, so they are left out there.
+     */
     private List<String> forTerminal() {
         if (verdict() == Verdict.PASS && !patch.isEmpty()) {
             return withNotes(notes.stream()
                             .filter(note -> note.relevance() == Relevance.THIS_RUN)
                             .toList())
-                    .lines(true, changes());
+                    .briefLines();
         }
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {
-            return lines(true, changes());
+            return briefLines();
         }
         List<Note> kept = new ArrayList<>(notes);
-        kept.removeIf(note -> note.topic() == Topic.TESTED || GAPS.contains(note.topic()));
+        kept.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));
         long gaps = notes.stream()
-                .filter(note -> GAPS.contains(note.topic()))
+                .filter(note -> UNTESTED_TOPICS.contains(note.topic()))
                 .map(Note::text)
                 .distinct()
                 .count();
@@ -127,14 +159,14 @@ public record KernelReport(
                     Phrases.count(gaps, "note") + " on what was skipped, in the complete report",
                     Relevance.THIS_RUN));
         }
-        return withNotes(kept).lines(true, changes());
+        return withNotes(kept).briefLines();
     }
 
     private KernelReport withNotes(List<Note> kept) {
         return new KernelReport(patch, tests, compared, caveats, coverage, search, kept, counters, passed);
     }
 
-    /** The result of {@code run}, which lists every test and keeps the rest short. */
+    /** The result of {@code linux run}: like {@link #listed}, but without the search and without the minor notes. */
     public RunResult brief() {
         List<Note> few = notes.stream().filter(Note::brief).toList();
         return new KernelReport(patch, tests, compared, caveats, coverage, null, few, counters, passed).listed();
@@ -142,11 +174,14 @@ public record KernelReport(
 
     /** The result of a command that lists every test, and writes no report file. */
     public RunResult listed() {
-        List<String> lines = lines(false, List.of());
-        return rendered(lines.subList(row(Topic.OUTPUT, false).size(), lines.size()));
+        List<String> lines = lines(/* brief= */ false, List.of());
+        // The first row repeats the user's tests, which this command lists anyway.
+        int outputLines = row(Topic.OUTPUT, /* brief= */ false).size();
+        return toResult(lines.subList(outputLines, lines.size()));
     }
 
-    private RunResult rendered(List<String> lines) {
+    /** The result of the command, with these lines as its summary. */
+    private RunResult toResult(List<String> lines) {
         return new RunResult(tests, lines, conclusion(), json(), this::html, true);
     }
 
@@ -154,6 +189,7 @@ public record KernelReport(
         return new RunResult(tests, List.of()).verdict();
     }
 
+    /** The last line of the report, without the verdict that starts it. */
     private String conclusion() {
         List<String> parts = new ArrayList<>(List.of(reason()));
         if (verdict() == Verdict.PASS && coverage != null && !coverage.lines().isEmpty()) {
@@ -168,6 +204,7 @@ public record KernelReport(
         return String.join("; ", parts);
     }
 
+    /** The main reason for the verdict. */
     private String reason() {
         List<String> titles = tests.stream()
                 .filter(TestResult::isNewFailure)
@@ -179,34 +216,37 @@ public record KernelReport(
         }
         return verdict() == Verdict.PASS
                 ? passed
-                : doubts().map(TestResult::message).findFirst().orElse("no test ran");
+                : inconclusiveTests().map(TestResult::message).findFirst().orElse("no test ran");
     }
 
     private List<TestResult> changes() {
         return Objects.requireNonNullElse(compared, List.of());
     }
 
-    private Stream<TestResult> doubts() {
+    private Stream<TestResult> inconclusiveTests() {
         return tests.stream().filter(TestResult::isInconclusive);
     }
 
+    /** The new failures, and then the inconclusive results. */
     private List<TestResult> problems() {
-        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), doubts())
+        return Stream.concat(tests.stream().filter(TestResult::isNewFailure), inconclusiveTests())
                 .toList();
     }
 
-    private String text() {
+    /** The contents of the report file. */
+    private String fileText() {
         List<String> lines = new ArrayList<>(List.of(Output.oneLine(verdict() + ": " + conclusion()), ""));
         for (TestResult test : problems()) {
             lines.addAll(RunReport.lines(test, Colours.PLAIN));
             lines.add("");
         }
-        lines.addAll(complete());
+        lines.addAll(completeLines());
         return String.join("\n", lines) + "\n";
     }
 
-    private List<String> complete() {
-        List<String> lines = lines(false, changes());
+    /** The complete form of the text, with the counters. */
+    private List<String> completeLines() {
+        List<String> lines = lines(/* brief= */ false, changes());
         if (!counters.isEmpty()) {
             lines.add("counters");
         }
@@ -214,15 +254,17 @@ public record KernelReport(
         return lines;
     }
 
+    /** All rows, in the order of their topics. */
     private List<String> lines(boolean brief, List<TestResult> changes) {
         List<String> lines = new ArrayList<>();
         for (Topic topic : Topic.values()) {
-            lines.addAll(topic == Topic.CHANGED ? changed(changes, brief) : row(topic, brief));
+            lines.addAll(topic == Topic.CHANGED ? changeRow(changes, brief) : row(topic, brief));
         }
         return lines;
     }
 
-    private static List<String> changed(List<TestResult> changes, boolean brief) {
+    /** The row of the behaviour changes, each with its example program and its file. */
+    private static List<String> changeRow(List<TestResult> changes, boolean brief) {
         List<String> lines = new ArrayList<>();
         int shown = brief ? Math.min(CHANGES_SHOWN, changes.size()) : changes.size();
         for (TestResult change : changes.subList(0, shown)) {
@@ -233,10 +275,11 @@ public record KernelReport(
                 lines.add("  written to " + file);
             }
         }
-        lines.addAll(more(Topic.CHANGED.label(), changes.size() - shown));
+        lines.addAll(omittedLine(Topic.CHANGED.label(), changes.size() - shown));
         return lines;
     }
 
+    /** The lines of one topic. The user's tests and the names of files have no label, and are not wrapped. */
     private List<String> row(Topic topic, boolean brief) {
         List<String> texts = notes.stream()
                 .filter(note -> note.topic() == topic && (note.brief() || !brief))
@@ -251,16 +294,23 @@ public record KernelReport(
             return texts.stream().map(Output::oneLine).toList();
         }
         List<String> lines = new ArrayList<>();
-        int shown = brief && topic != Topic.TESTED && texts.size() > NOTES_SHOWN + 1 ? NOTES_SHOWN : texts.size();
-        texts.subList(0, shown).forEach(text -> lines.addAll(wrap(lines.isEmpty() ? topic.label() : "", text)));
-        lines.addAll(more("", texts.size() - shown));
+        // Omitting a single note would save nothing, and the table of what was tested is always whole.
+        boolean abridges = brief && topic != Topic.TESTED && texts.size() > NOTES_SHOWN + 1;
+        int shown = abridges ? NOTES_SHOWN : texts.size();
+        for (String text : texts.subList(0, shown)) {
+            String label = lines.isEmpty() ? topic.label() : "";
+            lines.addAll(wrap(label, text));
+        }
+        lines.addAll(omittedLine("", texts.size() - shown));
         return lines;
     }
 
-    private static List<String> more(String label, int count) {
+    /** The line that counts what the brief form has left out, if anything. */
+    private static List<String> omittedLine(String label, int count) {
         return count == 0 ? List.of() : wrap(label, "and " + count + " more in the complete report");
     }
 
+    /** Wraps a text, and indents it behind the label, which only the first line has. */
     private static List<String> wrap(String label, String text) {
         List<String> lines = new ArrayList<>();
         LINE.matcher(Output.oneLine(text)).results().forEach(line -> {
@@ -272,7 +322,7 @@ public record KernelReport(
 
     private Record json() {
         return new Document(
-                lines(false, changes()),
+                lines(/* brief= */ false, changes()),
                 counters,
                 search == null ? null : search.json().get(),
                 coverage == null ? null : coverage.json());
@@ -291,13 +341,18 @@ public record KernelReport(
                         problems(),
                         RunPage.Section.ofOutcomes(tests),
                         Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
-                                .flatMap(topic -> row(topic, true).stream())
+                                .flatMap(topic -> row(topic, /* brief= */ true).stream())
                                 .toList(),
                         changes(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
-                        lines(true, List.of()),
-                        complete(),
+                        lines(/* brief= */ true, List.of()),
+                        completeLines(),
                         search == null ? null : search.matrix().get())
                 .html();
+    }
+
+    /** The brief form of the text. */
+    private List<String> briefLines() {
+        return lines(/* brief= */ true, changes());
     }
 }

@@ -62,37 +62,65 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Collects the results of a run on a kernel, and says what was tested and what was not. */
+/**
+ * Collects all that goes into the report of a run on a kernel. The stages of the run add to it as they go, and
+ * {@link #report} finally turns it into a {@link KernelReport}. It holds:
+ *
+ * <ul>
+ *   <li><em>results</em> ({@link #add}, {@link #show}), which alone decide the verdict;
+ *   <li><em>notes</em> ({@link #line}, {@link #background}, {@link #detail}), which are sentences under a
+ *       {@link Topic}, mostly on what was tested and what was not;
+ *   <li><em>caveats</em> ({@link #caveat}), which are short remarks in the verdict's own line;
+ *   <li><em>counters</em> of the checks that were made, from which {@link #report} derives more notes.
+ * </ul>
+ *
+ * <p>The <em>base</em> is the kernel without the patch under test. A <em>behaviour change</em> is a difference from the
+ * base that the specification allows. The <em>executor</em> is the test program in the guest. A <em>further search</em>
+ * follows the first one, for example on kernels with lockdep, and has a summary of its own.
+ */
 public final class KernelSummary {
     /** The only page size with which arm64 selects {@code ARCH_WANTS_THP_SWAP}. */
     private static final int THP_SWAP_PAGE_SIZE = 4096;
 
-    /** The rules that excuse something which the patch has brought about. */
+    /** The rules of triage that excuse a failure although the patch has brought it about. The user should see those. */
     private static final Set<Judgement.Rule> EFFECTS_OF_PATCH =
             Set.of(Judgement.Rule.BOUNDED_CACHE, Judgement.Rule.OTHER_SETTINGS);
 
     private final List<TestResult> tests = new ArrayList<>();
     private final List<Note> notes = new ArrayList<>();
+
+    /** The executor's errors in the first boot. They are not reported again when they recur. */
     private final Set<String> bootErrors = new HashSet<>();
+
     private final List<String> caveats = new ArrayList<>();
 
-    private final Statistics searches = new Statistics();
+    /** The counters of all searches and tests. */
+    private final Statistics counters = new Statistics();
 
-    /** The names and signatures of the behaviour changes, also of earlier searches. */
-    private Set<String> changed = new HashSet<>();
+    /** The names and signatures of the behaviour changes reported so far. Further summaries share this set. */
+    private Set<String> reportedChanges = new HashSet<>();
 
+    /** The behaviour changes that do not fail the run; null until something has been compared with the base. */
     private @Nullable List<TestResult> changes;
+
+    /** The description of the search; null if there was none. */
     private KernelReport.@Nullable Searched searched;
+
     private @Nullable CoverageReport coverage;
-    private @Nullable Consumer<OutcomeTable<Sweep>> tables;
-    private int unreplayed;
+
+    /** Takes the tables of litmus tests if several kernels are compared; otherwise null. */
+    private @Nullable Consumer<OutcomeTable<Sweep>> tableConsumer;
+
+    /** The number of counterexamples that this kernel cannot replay. */
+    private int unreplayableCount;
+
     private boolean endedAtBoot;
     private String patch = "";
 
-    /** The summary of a further search, which repeats no behaviour change of this one. */
+    /** Returns an empty summary for a further search, which will not repeat the behaviour changes of this one. */
     public KernelSummary further() {
         KernelSummary further = new KernelSummary();
-        further.changed = changed;
+        further.reportedChanges = reportedChanges;
         further.patch = patch;
         return further;
     }
@@ -110,11 +138,11 @@ public final class KernelSummary {
         further.notes.stream()
                 .filter(note -> note.topic() == Topic.KNOWN || note.topic() == Topic.TRIAGE)
                 .forEach(notes::add);
-        review(further.searches.group(CounterGroup.REVIEW).keySet());
-        further.errorsAfterBoot().forEach(error -> searches.add(CounterGroup.EXECUTOR_ERROR, error, 1));
+        addRulesForReview(further.counters.group(CounterGroup.REVIEW).keySet());
+        further.errorsAfterBoot().forEach(error -> counters.add(CounterGroup.EXECUTOR_ERROR, error, 1));
         // An empty list of changes does not show that anything was compared.
         if (!furtherChanges.isEmpty()) {
-            compared(furtherChanges, false);
+            addComparison(furtherChanges, /* strict= */ false);
         }
     }
 
@@ -129,32 +157,35 @@ public final class KernelSummary {
         kernel.tests.forEach(test -> show(test.withName(test.name() + " on " + name)));
         kernel.notes.stream().filter(note -> note.topic() != Topic.OUTPUT).forEach(notes::add);
         kernel.caveats.forEach(this::caveat);
-        searches.add(kernel.searches);
+        counters.add(kernel.counters);
     }
 
     /** Sends the tables of later litmus tests to a comparison of kernels, and not into their own results. */
     public void divertTables(Consumer<OutcomeTable<Sweep>> comparison) {
-        tables = comparison;
+        tableConsumer = comparison;
     }
 
     /** Whether a litmus test's table is in its own result. */
     public boolean showsTables() {
-        return tables == null;
+        return tableConsumer == null;
     }
 
-    /** The lines that show a test's question and table in its result. There are none if the table is diverted. */
+    /**
+     * Returns the lines that show a litmus test and its table of outcomes. After {@link #divertTables}, this hands the
+     * table over instead, and returns no lines.
+     */
     public List<String> present(OutcomeTable<Sweep> table) {
-        if (tables != null) {
-            tables.accept(table);
+        if (tableConsumer != null) {
+            tableConsumer.accept(table);
             return List.of();
         }
         return Stream.concat(table.test().questionLines().stream(), table.lines().stream())
                 .toList();
     }
 
-    /** Whether a behaviour change is yet to be reported. From now on it is not. */
+    /** Records a behaviour change, and returns whether neither its name nor its signature was recorded before. */
     public boolean isNewChange(String name, String signature) {
-        return changed.add(name) && changed.add(signature);
+        return reportedChanges.add(name) && reportedChanges.add(signature);
     }
 
     public void namePatch(String title) {
@@ -175,7 +206,7 @@ public final class KernelSummary {
     }
 
     /**
-     * Ends the run. Call it once.
+     * Ends the run: adds the notes that follow from the counters, and applies {@code --baseline}. Call it once.
      *
      * @param results the {@link #tests}, after the caller has explained them
      * @param passed what a pass says about the run; if empty, how much was tested
@@ -183,10 +214,10 @@ public final class KernelSummary {
     public KernelReport report(List<TestResult> results, RunContext context, String passed) {
         describeReviews();
         describeErrors();
-        describeMonitors();
+        MonitorNotes.addTo(this, counters);
         describePromises();
-        if (unreplayed > 0) {
-            background(Topic.SKIPPED, Phrases.count(unreplayed, "counterexample") + " that this kernel cannot replay");
+        if (unreplayableCount > 0) {
+            background(Topic.SKIPPED, Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
         }
         List<String> accepted = results.stream()
                 .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
@@ -207,10 +238,11 @@ public final class KernelSummary {
                 coverage,
                 searched,
                 notes,
-                searches.byLabel(),
+                counters.byLabel(),
                 passed.isEmpty() ? "no new failure in " + extent(finalResults) : passed);
     }
 
+    /** How much was tested, for the message of a PASS. */
     private String extent(List<TestResult> finalResults) {
         long skipped = finalResults.stream()
                 .filter(test -> test.verdict() == Verdict.SKIP)
@@ -221,13 +253,15 @@ public final class KernelSummary {
                         + (skipped == 0 ? "" : "; " + skipped + " skipped");
     }
 
-    /** Adds rules that were broken outside a search, and only ask for review. */
-    public void review(Collection<String> rules) {
-        rules.forEach(rule -> searches.add(CounterGroup.REVIEW, rule, 1));
+    /**
+     * Counts broken hardware rules that have no known harm. They do not fail the run, but the report asks for a review.
+     */
+    public void addRulesForReview(Collection<String> rules) {
+        rules.forEach(rule -> counters.add(CounterGroup.REVIEW, rule, 1));
     }
 
     /** Adds the executor's errors in the first boot. Most are features that this kernel lacks. */
-    public void bootErrors(List<ExecutorError> errors) {
+    public void addBootErrors(List<ExecutorError> errors) {
         for (ExecutorError error : errors) {
             bootErrors.add(error.toString());
             detail(Topic.GUEST, error.toString());
@@ -235,18 +269,19 @@ public final class KernelSummary {
     }
 
     /** Adds errors that the executor had between programs, outside a search. */
-    public void errorsBetweenPrograms(Collection<ExecutorError> errors) {
-        errors.forEach(error -> searches.add(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
+    public void addErrorsBetweenPrograms(Collection<ExecutorError> errors) {
+        errors.forEach(error -> counters.add(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
     }
 
     private List<String> errorsAfterBoot() {
-        return searches.group(CounterGroup.EXECUTOR_ERROR).keySet().stream()
+        return counters.group(CounterGroup.EXECUTOR_ERROR).keySet().stream()
                 .filter(error -> !bootErrors.contains(error))
                 .toList();
     }
 
+    /** Notes the calls that the executor had to make in another way, and its errors after the boot. */
     private void describeErrors() {
-        searches.group(CounterGroup.DETOUR)
+        counters.group(CounterGroup.DETOUR)
                 .forEach((note, calls) -> detail(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));
         List<String> errors = errorsAfterBoot();
         errors.forEach(error -> line(Topic.GUEST, error + ", between programs"));
@@ -256,18 +291,20 @@ public final class KernelSummary {
     }
 
     private void describeReviews() {
-        for (String rule : searches.group(CounterGroup.REVIEW).keySet()) {
+        for (String rule : counters.group(CounterGroup.REVIEW).keySet()) {
             line(Topic.REVIEW, HardwareRules.reviewNote(rule));
             caveat(rule + " needs review");
         }
     }
 
+    /** Notes how far each promise (a rule of the MTE ABI) was checked. */
     private void describePromises() {
-        if (searches.sum(CounterGroup.PROMISE) + searches.sum(CounterGroup.BROKEN_PROMISE) > 0) {
-            Promise.ALL.forEach(promise -> detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, searches)));
+        if (counters.sum(CounterGroup.PROMISE) + counters.sum(CounterGroup.BROKEN_PROMISE) > 0) {
+            Promise.ALL.forEach(promise -> detail(Topic.PROMISES, promise.name() + ": " + statusOf(promise, counters)));
         }
     }
 
+    /** Says whether a promise has failed, was not checked, or in how many calls it held. */
     public static String statusOf(Promise promise, Statistics counts) {
         if (counts.get(CounterGroup.BROKEN_PROMISE, promise.name()) > 0) {
             return "failed";
@@ -276,45 +313,20 @@ public final class KernelSummary {
         return passed == 0 ? "not checked" : Phrases.count(passed, "call") + " passed";
     }
 
-    private void describeMonitors() {
-        Map<String, Long> checks = searches.group(CounterGroup.MONITOR);
-        if (checks.isEmpty()) {
-            return;
-        }
-        if (searches.get(Counter.STATES) == 0) {
-            // This rule cannot fail unless folios can be read.
-            checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
-        }
-        Map<String, Long> invariants = searches.group(CounterGroup.INVARIANT);
-        line(
-                Topic.TESTED,
-                checks.size() + " TLB and tag rules at BBM level "
-                        + String.join(
-                                " and ", searches.group(CounterGroup.BBM_LEVEL).keySet())
-                        + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
-        for (MmuRule rule : MmuRule.values()) {
-            times(Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());
-        }
-        searches.group(CounterGroup.EXEMPTION).forEach((name, count) -> times(Topic.EXEMPTED, count, name));
-        PageTables.CHECKED.forEach(name -> times(Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
-        if (searches.get(Counter.STATES) > 0) {
-            String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
-            long busy = searches.get(Counter.BUSY_STATES);
-            detail(Topic.STATES, String.format(Locale.ROOT, format, searches.get(Counter.STATES), busy));
-            new TreeSet<>(StateChecks.CHECKED.keySet())
-                    .forEach(name -> times(Topic.STATES, invariants.getOrDefault(name, 0L), name));
-        }
-    }
+    
 
-    public void searched(KernelReport.Searched search, Statistics counts) {
+    /** Sets the description of the search, and adds its counters. */
+    public void addSearch(KernelReport.Searched search, Statistics counts) {
         searched = search;
-        searches.add(counts);
+        counters.add(counts);
     }
 
     /**
-     * Adds the behaviour changes of a comparison with the base, which may be none. They fail if it is {@code strict}.
+     * Records that the kernel was compared with its base, and adds the behaviour changes found, which may be none.
+     *
+     * @param strict whether they are failures, which the report shows as such and not in the row of changes
      */
-    public void compared(List<TestResult> found, boolean strict) {
+    public void addComparison(List<TestResult> found, boolean strict) {
         tests.addAll(found);
         if (!strict || found.isEmpty()) {
             changes = Stream.concat(changes().stream(), found.stream()).toList();
@@ -328,12 +340,12 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds the checks of runs outside a search. */
-    public void counted(Statistics counts) {
-        searches.add(counts);
+    /** Adds the counters of runs outside a search. */
+    public void addCounters(Statistics counts) {
+        counters.add(counts);
     }
 
-    /** Adds a test of the user's, whose details every command shows. */
+    /** Adds the result of one of the user's tests. Even if it passes or is skipped, the report shows its details. */
     public void show(TestResult test) {
         add(test);
         if (test.verdict() == Verdict.PASS || test.verdict() == Verdict.SKIP) {
@@ -341,7 +353,7 @@ public final class KernelSummary {
         }
     }
 
-    /** Adds the result that the table gives to an observation. */
+    /** Adds the result that {@link VerdictTable} gives to an observation. */
     public void add(Evidence evidence) {
         add(VerdictTable.judge(evidence));
     }
@@ -365,28 +377,28 @@ public final class KernelSummary {
         notes.add(new Note(topic, text, Relevance.DETAIL));
     }
 
-    private void times(Topic topic, long count, String name) {
-        detail(topic, Phrases.count(count, "time") + " " + name);
-    }
+    
 
     /** Adds an error about a file. The text starts with its path. */
-    public void problem(String text) {
+    public void reportFileError(String text) {
         line(Topic.FILE, text);
     }
 
-    public void unshrunk(Path file) {
+    /** Names the file of a failure that the run ended too early to shrink. */
+    public void reportUnshrunkFile(Path file) {
         line(Topic.FILE, "a failure was not shrunk; written to " + file);
     }
 
-    public void written(Path file, boolean withheld) {
+    /** Names a file that was written. If it is {@code withheld} as a possible security bug, says how to report that. */
+    public void reportFile(Path file, boolean withheld) {
         line(Topic.FILE, "written to " + file);
         if (withheld) {
             Redaction.ADVICE.lines().forEach(advice -> line(Topic.FILE, advice));
         }
     }
 
-    /** Says which monitors and invariants this guest does not allow. */
-    public void unmonitored(VmConfig vm) {
+    /** Says which checks of the TLB rules and of the page invariants this guest does not allow. */
+    public void reportMissingChecks(VmConfig vm) {
         if (!vm.monitored()) {
             line(Topic.SKIPPED, "the TLB rules and the invariants, because of " + VmConfig.NO_MONITORS);
         } else if (vm.layout().equals(Layout.NONE)) {
@@ -418,7 +430,7 @@ public final class KernelSummary {
     }
 
     /** Adds the counterexamples that passed or were skipped. The judge reports those that failed. */
-    public void replayed(List<JobResult.Replayed> results) {
+    public void addReplayed(List<JobResult.Replayed> results) {
         Map<String, List<String>> skipped = new TreeMap<>();
         for (JobResult.Replayed result : results.stream()
                 .sorted(Comparator.comparing(JobResult.Replayed::name))
@@ -427,7 +439,7 @@ public final class KernelSummary {
                 add(new ReplayedFile(result.name(), result.end(), result.message()));
             }
             if (result.end() == ReplayEnd.NOT_APPLICABLE) {
-                unreplayed++;
+                unreplayableCount++;
                 skipped.computeIfAbsent(result.message(), unused -> new ArrayList<>())
                         .add(Directories.name(Path.of(result.name())));
             }
@@ -436,8 +448,8 @@ public final class KernelSummary {
                 detail(Topic.REPLAYED, "SKIP " + names.size() + " (" + reason + "): " + String.join(", ", names)));
     }
 
-    /** Names the failures that were excused, by their rules. */
-    public void known(List<Bug> bugs) {
+    /** Names the failures that triage has excused, grouped by the rule that excuses them. */
+    public void reportKnownBugs(List<Bug> bugs) {
         Map<Judgement.Rule, Set<String>> titles = new EnumMap<>(Judgement.Rule.class);
         for (Bug bug : bugs) {
             if (bug.judgement() instanceof Judgement.Known known) {
@@ -455,60 +467,51 @@ public final class KernelSummary {
     }
 
     /** Names the failures of the base on programs that the patched kernel passes. */
-    public void fixed(List<Finding> findings) {
+    public void reportFixes(List<Finding> findings) {
         List<String> names = findings.stream().map(Redaction::name).distinct().toList();
         names.forEach(name -> add(new FixedFailure(name)));
         names.forEach(name -> line(Topic.FIXED, name));
     }
 
-    /** Describes the coverage of a series, and returns the results with the gate's. */
-    public List<TestResult> covered(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+    /**
+     * Adds the notes on which changed lines have run. Returns {@code results} with the verdict on that coverage, unless
+     * the run ended at boot or was interrupted.
+     *
+     * @param gate the coverage that {@code --fail-under} demands
+     */
+    public List<TestResult> addCoverage(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         if (endedAtBoot) {
-            coverage = new CoverageReport(measured.hunks(), List.of(), measured.knobs());
+            coverage = withoutGaps(measured);
             line(Topic.COVERAGE, "unknown, since the run ended at boot");
             return results;
         }
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.requested();
         CoverageReport report =
-                interrupted ? new CoverageReport(measured.hunks(), List.of(), measured.knobs()) : measured;
+                interrupted ? withoutGaps(measured) : measured;
         TestResult judged = VerdictTable.judge(new LineCoverage(gate, report));
-        // A failure ends the search early, and a shortfall is explained below the summary.
-        boolean gaps = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
-        if (gaps && !interrupted && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
-            caveat("the patch is untested");
-        }
-        report.gaps()
-                .forEach(gap ->
-                        notes.add(new Note(Topic.UNTESTED, gap.text(), gaps ? Relevance.THIS_RUN : Relevance.DETAIL)));
-        report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
-        if (gaps && !interrupted) {
-            CoverageGate.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
-        }
-        report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
-        report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
-        return interrupted
-                ? results
-                : Stream.concat(results.stream(), Stream.of(judged)).toList();
+        boolean passes = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
+        describeUntestedLines(report, passes, interrupted);
+        return interrupted ? results : Stream.concat(results.stream(), Stream.of(judged)).toList();
     }
 
-    /** Notes that no test could start. The executor's own set-up records no coverage. */
+    /** Records that the run ended before any test could start. The coverage is then unknown. */
     public void endAtBoot() {
         endedAtBoot = true;
     }
 
-    /** Names the changed barriers in the last line, and their files above it. */
-    public void untested(ChangedOrdering ordering) {
+    /** Says that the series changes memory barriers, which a guest under QEMU cannot test. */
+    public void reportChangedOrdering(ChangedOrdering ordering) {
         caveat(ordering.message());
         ordering.changes()
                 .forEach(change ->
                         line(Topic.UNTESTED, "the ordering of " + change.primitive() + " in " + change.path()));
     }
 
-    /** Says what cannot be tested on this kernel. */
-    public void lacks(Capabilities kernel) {
+    /** Adds a skipped result for each feature that this kernel lacks, and a note for each reason. */
+    public void reportMissingFeatures(Capabilities kernel) {
         List<UnmetNeeds> skips = new ArrayList<>();
         if (!kernel.countsSlabs()) {
             skips.add(new UnmetNeeds("leaks of saved tags", List.of(Replayer.NO_SLABS)));
@@ -520,5 +523,29 @@ public final class KernelSummary {
         skips.forEach(skip -> byReason.computeIfAbsent(skip.message(), unused -> new ArrayList<>())
                 .add(skip.test()));
         byReason.forEach((reason, names) -> background(Topic.SKIPPED, String.join(", ", names) + ": " + reason));
+    }
+
+    /** The same coverage without its gaps, which are the explanations of code that never ran. */
+    private static CoverageReport withoutGaps(CoverageReport measured) {
+        return new CoverageReport(measured.hunks(), List.of(), measured.knobs());
+    }
+
+    /**
+     * Notes the changed lines that did not run, or do not count. The terminal shows those that did not run only if the
+     * run passes: a failure ends the search early, and too little coverage is explained in its own result.
+     */
+    private void describeUntestedLines(CoverageReport report, boolean passes, boolean interrupted) {
+        boolean passesInFull = passes && !interrupted;
+        if (passesInFull && !report.gaps().isEmpty() && report.count(Status.RAN) == 0) {
+            caveat("the patch is untested");
+        }
+        Relevance relevanceOfGaps = passes ? Relevance.THIS_RUN : Relevance.DETAIL;
+        report.gaps().forEach(gap -> notes.add(new Note(Topic.UNTESTED, gap.text(), relevanceOfGaps)));
+        report.places(Status.NOT_BUILT).forEach(place -> line(Topic.UNTESTED, "not built, " + place));
+        if (passesInFull) {
+            CoverageGate.advice(report).forEach(advice -> line(Topic.UNTESTED, advice));
+        }
+        report.places(Status.FOLDED).forEach(place -> line(Topic.UNCOUNTED, place));
+        report.places(Status.EXEMPT).forEach(place -> line(Topic.UNCOUNTED, place));
     }
 }

@@ -12,15 +12,18 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says what the runs of a litmus test have reached.
+ * Says how much the runs of a litmus test have really tested. A test can pass just because it asks the wrong question,
+ * for example if its racing calls never overlap or never run the patch. These notes let the user see that.
  *
- * @param finished false if a failure or an interrupt has ended the sweep
+ * @param table the outcomes on the kernel under test, and on the base (the kernel without the patch) if there is one
+ * @param finished false if a failure or an interrupt has ended the runs early
  * @param coverage null without a series
  */
 public record LitmusReport(
         OutcomeTable<Sweep> table,
         boolean finished,
         @Nullable PatchCoverage coverage) {
+    /** Adds to the verdict's line each way in which the runs fell short of what the test asks for. */
     public void addCaveats(KernelSummary summary) {
         LitmusResults results = table.tested().results();
 
@@ -44,7 +47,12 @@ public record LitmusReport(
         }
     }
 
-    /** Says what the runs have reached, since a wrong question passes. */
+    /**
+     * Returns the statements below the table of outcomes, on what the runs have reached.
+     *
+     * @param skipped the statements on cases that this kernel cannot run
+     * @param idleSettings the statements on settings of the test that had no effect
+     */
     public List<String> extent(List<String> skipped, List<String> idleSettings) {
         List<String> lines = new ArrayList<>(table.tested().extent());
         lines.addAll(skipped);

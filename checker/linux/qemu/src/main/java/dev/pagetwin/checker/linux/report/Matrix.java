@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The states and calls of a search, as the data from which {@code matrix.js} draws its tables. */
+/**
+ * Makes the data from which {@code matrix.js} draws the tables of a search in the HTML report. A table has a row for
+ * each state that the search has visited, and a column for each type of call. A cell shows the result of that
+ * <em>transition</em>: the call made in that state. There is a table for each backing and folio size.
+ */
 public final class Matrix {
     /** The marks of a cell, as in {@code matrix.js}. Of several calls of one type, a cell shows the highest. */
     private enum Mark {
@@ -24,23 +28,27 @@ public final class Matrix {
         FAILED
     }
 
-    /** How each transition differs from the base, by {@link #keyOf}. */
-    private final Map<State, String> changed = new HashMap<>();
+    /** How a transition differs from the base (the kernel without the patch), by {@link #keyOf}. */
+    private final Map<State, String> differences = new HashMap<>();
 
+    /** The transitions that were made in each state. */
     private final Map<State, List<Transition>> byState = new LinkedHashMap<>();
+
+    /** The pages that were observed in each state. */
     private final Map<State, List<PageState>> pages = new HashMap<>();
 
-    /** Each text is stored once, and named by its index. */
+    /** The table of strings. The data has each text once, and refers to it by its index here. */
     private final Map<String, Integer> texts = new LinkedHashMap<>();
 
     private Matrix() {}
 
+    /** Records the difference of each transition that shows a behaviour change. */
     private void addChange(Change change) {
         String observable = change.difference().observable().name();
         for (Transition transition : change.transitions()) {
             for (Behaviour.Difference difference : transition.differences()) {
                 if (difference.observable().name().equals(observable)) {
-                    changed.put(keyOf(transition), difference.toString());
+                    differences.put(keyOf(transition), difference.toString());
                     break;
                 }
             }
@@ -65,22 +73,23 @@ public final class Matrix {
         Map<String, List<StateJson>> states = new TreeMap<>();
         matrix.byState.forEach((state, transitions) -> {
             String table = state.start().get("backing") + "," + state.start().get("folio");
-            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.state(state, transitions));
+            states.computeIfAbsent(table, name -> new ArrayList<>()).add(matrix.row(state, transitions));
         });
         List<TableJson> tables = new ArrayList<>();
         states.forEach((name, rows) -> tables.add(new TableJson(name, rows)));
         return new Document(tables, new ArrayList<String>(matrix.texts.keySet()));
     }
 
-    private StateJson state(State state, List<Transition> transitions) {
+    /** The row of a state. */
+    private StateJson row(State state, List<Transition> transitions) {
         Program program = transitions.get(0).program();
         List<String> path =
                 program.first(program.calls().size() - 1).toString().lines().toList();
         List<Integer> cells = new ArrayList<>();
         for (Transition transition : transitions) {
-            cells.add(index(transition.call().toString()));
+            cells.add(textIndex(transition.call().toString()));
             cells.add(mark(transition).ordinal());
-            cells.add(index(changed.getOrDefault(keyOf(transition), "")));
+            cells.add(textIndex(differences.getOrDefault(keyOf(transition), "")));
         }
         return new StateJson(
                 state.start().toString(),
@@ -100,13 +109,14 @@ public final class Matrix {
         if (transition.result() == Transition.Result.MISSED_PATCH) {
             return Mark.MISSED_PATCH;
         }
-        if (changed.containsKey(keyOf(transition))) {
+        if (differences.containsKey(keyOf(transition))) {
             return Mark.CHANGED;
         }
         return transition.ranPatch() ? Mark.RAN_PATCH : Mark.PASSED;
     }
 
-    private int index(String text) {
+    /** Returns the index of a text in the table of strings, and adds the text if it is new. */
+    private int textIndex(String text) {
         return texts.computeIfAbsent(text, absent -> texts.size());
     }
 
@@ -114,7 +124,15 @@ public final class Matrix {
 
     private record TableJson(String name, List<StateJson> states) {}
 
-    /** A transition is three numbers: its call, its mark and its difference from the base. */
+    /**
+     * A row of a table.
+     *
+     * @param start the start state from which the state is reached
+     * @param program the whole program that builds the state
+     * @param steps the last calls of that program, which lead on from the start state
+     * @param transitions three numbers for each transition: the index of its call's text, the ordinal of its
+     *     {@link Mark}, and the index of the text of its difference from the base
+     */
     private record StateJson(
             String start, String program, List<String> steps, List<String> pages, List<Integer> transitions) {}
 }

@@ -7,12 +7,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lays out the rows of a {@link StateTable} for kernel-cex.mustache. Kernels that agree share a line. */
+/**
+ * Lays out the pages of a {@link StateTable} as lines of the table in {@code kernel-cex.mustache}. Pages that are the
+ * same on the patched kernel and on its base get one line. Otherwise there is a line for each kernel, with the
+ * differences marked.
+ */
 final class PageLines {
     /** {@code pages} is empty in the second line of a pair. */
     record Line(String pages, String kernel, List<PageCell> cells) {}
 
-    /** {@code number} is that of a frame or slot. A cell is {@code partial} if one of its fields was not read. */
+    /**
+     * The cell for one group of fields.
+     *
+     * @param number the page frame or swap slot, if the group has one
+     * @param partial whether one of the fields could not be read
+     * @param blank whether all were read, and there is nothing to show
+     */
     record PageCell(List<MarkedWord> words, String number, boolean partial, boolean blank) {}
 
     record MarkedWord(String text, boolean differs) {}

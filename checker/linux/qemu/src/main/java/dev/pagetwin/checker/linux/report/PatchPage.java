@@ -27,13 +27,21 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The HTML report of a run on a kernel: the verdict, the failures and the annotated diff. The rest is folded.
+ * The HTML report of a run on a kernel: the verdict, the failures, and the diff of the patch series, in which each
+ * changed line says whether it ran. The rest is in collapsed sections.
+ *
+ * <p>This record fills a map for the template {@code patch.mustache}, which reads the keys of the map and the
+ * components of the private records by name. There, a {@code look} is a CSS class.
  *
  * @param patch the title of the series; empty without one
+ * @param verdict the last line of the report
  * @param problems the tests that have failed or are inconclusive
  * @param tables the outcomes of litmus tests
  * @param header the few lines that precede the diff
+ * @param changes the behaviour changes: differences from the unpatched kernel that do not fail the run
  * @param coverage has no hunks if there is no series
+ * @param summary the brief text of the report
+ * @param complete the complete text of the report
  * @param matrix from {@link Matrix}; null if there was no search
  */
 public record PatchPage(
@@ -52,11 +60,17 @@ public record PatchPage(
 
     private static final int TAB_WIDTH = 8;
 
-    // The parts of patch.mustache. A look is a CSS class.
+    
+
+    /** A line of the diff. The first line of a hunk has the {@code anchor} that the list of hunks links to. */
     private record DiffRow(String look, String anchor, String text) {}
 
+    /**
+     * A test result. {@code page} names its own HTML report and {@code file} its counterexample; either may be empty.
+     */
     private record Test(String name, String text, boolean hasLines, List<String> lines, String page, String file) {}
 
+    /** An entry in the list of hunks, with its coverage as {@code result}. */
     private record Hunk(String anchor, String location, String result, String look) {}
 
     private record FileListing(String path, List<DiffRow> rows) {}
@@ -71,22 +85,22 @@ public record PatchPage(
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         model.put(
                 "problems",
-                problems.stream().filter(this::isUnfolded).map(PatchPage::test).toList());
+                problems.stream().filter(this::isUnfolded).map(PatchPage::testEntry).toList());
         List<Test> folded = problems.stream()
                 .filter(test -> !isUnfolded(test))
-                .map(PatchPage::test)
+                .map(PatchPage::testEntry)
                 .toList();
         model.put("others", folded);
         model.put("otherCount", folded.size());
         model.put("header", header);
         model.put("sections", RunPage.parts(tables));
-        model.put("changes", changes.stream().map(PatchPage::test).toList());
+        model.put("changes", changes.stream().map(PatchPage::testEntry).toList());
         model.put("changeCount", changes.size());
         model.put("summary", summary);
         model.put("complete", complete);
         model.put("coverage", coverage.hunks().isEmpty() ? "" : coverage.summary());
         model.put("matrix", data == null ? "" : Templates.data(data));
-        model.put("hunks", coverage.hunks().stream().map(PatchPage::hunk).toList());
+        model.put("hunks", coverage.hunks().stream().map(PatchPage::hunkEntry).toList());
         model.put("files", files());
         return Templates.page(PatchPage.class, "patch", model, data == null ? "" : "matrix.js");
     }
@@ -99,7 +113,7 @@ public record PatchPage(
         return test.counterexample() != null || test.equals(problems.get(0));
     }
 
-    private static Test test(TestResult test) {
+    private static Test testEntry(TestResult test) {
         Path file = test.counterexample();
         return new Test(
                 test.name(),
@@ -110,13 +124,14 @@ public record PatchPage(
                 file == null ? "" : Directories.name(file));
     }
 
-    private static Hunk hunk(HunkCoverage hunk) {
+    /** The entry of a hunk, coloured by its least tested line. */
+    private static Hunk hunkEntry(HunkCoverage hunk) {
         Optional<Status> worst = hunk.lines().stream().map(ChangedLine::status).min(Comparator.naturalOrder());
         return new Hunk(
                 anchor(hunk),
                 hunk.location(),
                 hunk.text(),
-                worst.map(PatchPage::style).orElse("context"));
+                worst.map(PatchPage::cssClass).orElse("context"));
     }
 
     private static String anchor(HunkCoverage hunk) {
@@ -134,34 +149,38 @@ public record PatchPage(
         return files;
     }
 
-    /** The hunks of one file as one listing, in which no line comes twice. */
+    /** The hunks of one file as one listing, with their context. No line comes twice. */
     private static List<DiffRow> diff(List<HunkCoverage> hunks) {
         List<String> before = lines(hunks.get(0).file().before());
         List<String> after = lines(hunks.get(0).file().after());
         List<DiffRow> rows = new ArrayList<>();
-        int next = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT);
+        // The number of the next line of the patched file that is not yet listed.
+        int nextLine = Math.max(1, hunks.get(0).hunk().newFirst() - CONTEXT);
         for (HunkCoverage coverage : hunks) {
             Series.Hunk hunk = coverage.hunk();
-            int hidden = hunk.newFirst() - next - 2 * CONTEXT;
-            if (hidden > 1) {
-                rows.addAll(context(next, next + CONTEXT, after));
-                rows.add(new DiffRow("gap", "", Phrases.count(hidden, "unchanged line")));
-                next += CONTEXT + hidden;
+            // Collapse the lines between the contexts of two hunks, unless the marker would replace only one.
+            int hiddenLines = hunk.newFirst() - nextLine - 2 * CONTEXT;
+            if (hiddenLines > 1) {
+                rows.addAll(contextRows(nextLine, nextLine + CONTEXT, after));
+                rows.add(new DiffRow("gap", "", Phrases.count(hiddenLines, "unchanged line")));
+                nextLine += CONTEXT + hiddenLines;
             }
-            rows.addAll(context(next, hunk.newFirst(), after));
+            rows.addAll(contextRows(nextLine, hunk.newFirst(), after));
             rows.addAll(changedRows(coverage, before, after));
-            next = hunk.newLast() + 1;
+            nextLine = hunk.newLast() + 1;
         }
-        rows.addAll(context(next, Math.min(next + CONTEXT, after.size() + 1), after));
+        rows.addAll(contextRows(nextLine, Math.min(nextLine + CONTEXT, after.size() + 1), after));
         return rows;
     }
 
-    private static List<DiffRow> context(int first, int end, List<String> file) {
+    /** The rows of the unchanged lines from {@code first} up to, but not including, {@code end}. */
+    private static List<DiffRow> contextRows(int first, int end, List<String> file) {
         return IntStream.range(first, end)
                 .mapToObj(line -> row("context", "", line, " ", file))
                 .toList();
     }
 
+    /** The deleted and then the added lines of a hunk. */
     private static List<DiffRow> changedRows(HunkCoverage coverage, List<String> before, List<String> after) {
         Series.Hunk hunk = coverage.hunk();
         List<DiffRow> rows = new ArrayList<>();
@@ -172,14 +191,13 @@ public record PatchPage(
             rows.add(addedRow(coverage, line, after));
         }
         if (coverage.deletion() && coverage.lines().stream().anyMatch(line -> !line.deleted())) {
-            // The base was not measured, so the code around the deletion stands in for it.
-            rows.add(new DiffRow(hunk(coverage).look(), "", "^ " + coverage.text()));
+            // The deleted lines were not measured on the unpatched kernel, so show the coverage of the code around
+            // them.
+            rows.add(new DiffRow(hunkEntry(coverage).look(), "", "^ " + coverage.text()));
         }
         if (!rows.isEmpty()) {
-            rows.set(
-                    0,
-                    new DiffRow(
-                            rows.get(0).look(), anchor(coverage), rows.get(0).text()));
+            DiffRow first = rows.get(0);
+            rows.set(0, new DiffRow(first.look(), anchor(coverage), first.text()));
         }
         return rows;
     }
@@ -187,7 +205,7 @@ public record PatchPage(
     private static DiffRow deletedRow(HunkCoverage coverage, int number, List<String> file) {
         for (ChangedLine line : coverage.lines()) {
             if (line.number() == number && line.deleted()) {
-                return row("deleted " + style(line.status()), line.status().text(), number, "-", file);
+                return row("deleted " + cssClass(line.status()), line.status().text(), number, "-", file);
             }
         }
         return row("deleted", "", number, "-", file);
@@ -196,13 +214,13 @@ public record PatchPage(
     private static DiffRow addedRow(HunkCoverage coverage, int number, List<String> file) {
         for (ChangedLine line : coverage.lines()) {
             if (line.number() == number && !line.deleted() && !coverage.deletion()) {
-                return row(style(line.status()), line.status().text(), number, "+", file);
+                return row(cssClass(line.status()), line.status().text(), number, "+", file);
             }
         }
         return row("added", "", number, "+", file);
     }
 
-    private static String style(Status status) {
+    private static String cssClass(Status status) {
         return switch (status) {
             case RAN -> "ran";
             case NOT_BUILT, NEVER_RAN -> "untested";
@@ -210,11 +228,12 @@ public record PatchPage(
         };
     }
 
+    /** A line of a file, after its coverage label, its number and its sign in the diff. */
     private static DiffRow row(String style, String label, int line, String sign, List<String> file) {
         return new DiffRow(style, "", "%-9s %5d %s%s".formatted(label, line, sign, expandTabs(file.get(line - 1))));
     }
 
-    /** Decodes a file that has one character for each byte as UTF-8, and splits it. */
+    /** Splits a file into lines. Its text has one character for each byte, and is decoded as UTF-8 first. */
     private static List<String> lines(String bytes) {
         String text = new String(bytes.getBytes(ISO_8859_1), UTF_8).replaceFirst("\n\\z", "");
         return bytes.isEmpty() ? List.of() : List.of(text.split("\n", -1));

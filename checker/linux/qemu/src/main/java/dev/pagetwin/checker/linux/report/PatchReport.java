@@ -23,24 +23,35 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Ties a regression to the series: the changed code that ran, the first failing patch, and a report to reply with. */
+/**
+ * Explains a failure to the author of a patch series. It adds the first failing patch and the changed code that ran to
+ * the test result, and writes a text report that can be sent as a reply to the series, with a C reproducer.
+ */
 public record PatchReport(Series series, RunContext context) {
     private static final int WIDTH = 78;
 
     /**
-     * The changed code that the programs of a failure run.
+     * The changed code that the programs of a failure run. Some failures need earlier programs in the same boot.
      *
-     * @param earlier that of the programs before the one that fails
+     * @param earlier the code that those earlier programs run
+     * @param last the code that the failing program runs
      * @param suspect the one of the two in which to look for the line to blame
      */
     public record CodeThatRan(CoverageReport earlier, CoverageReport last, CoverageReport suspect) {}
 
-    /** Writes the report and the C reproducer next to the test's counterexample, if it has one. */
+    /**
+     * Explains the failure of a program, and points it at a changed line. If the result has a counterexample file, the
+     * report and the reproducer are written next to that.
+     *
+     * @param pages the pages after each call, with and without the series
+     * @param reproducer the C reproducer, or null
+     * @param culprit the first failing patch
+     */
     public TestResult explain(
             TestResult test,
             KernelCex cex,
             StateTable pages,
-            Reproducers.@Nullable Reproducer chosen,
+            Reproducers.@Nullable Reproducer reproducer,
             CodeThatRan ran,
             Culprit culprit) {
         List<String> lines = new ArrayList<>(wrap("First failing patch: " + culprit.text()));
@@ -51,18 +62,19 @@ public record PatchReport(Series series, RunContext context) {
             lines.addAll(codeLines("in the last program", ran.last()));
         }
         Path file = test.counterexample();
-        if (file != null && chosen != null) {
+        if (file != null && reproducer != null) {
             Path report = file.resolveSibling(test.name() + ".txt");
-            Path reproducer = file.resolveSibling(test.name() + ".c");
+            Path reproducerFile = file.resolveSibling(test.name() + ".c");
             List<String> body = new ArrayList<>(KernelCexText.forMail(cex, pages.differenceLines()));
-            body.addAll(List.of("", "C reproducer:", "  " + reproducer.getFileName()));
+            body.addAll(List.of("", "C reproducer:", "  " + reproducerFile.getFileName()));
 
-            if (context.tryWrite(() -> {
+            boolean written = context.tryWrite(() -> {
                 Output.write(report, text(lines, body));
-                Output.write(reproducer, chosen.source());
-            })) {
-                lines.addAll(List.of("report: " + report, "C reproducer: " + reproducer));
-                chosen.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
+                Output.write(reproducerFile, reproducer.source());
+            });
+            if (written) {
+                lines.addAll(List.of("report: " + report, "C reproducer: " + reproducerFile));
+                reproducer.note().lines().forEach(line -> lines.addAll(Wrap.words("  ", Output.oneLine(line), WIDTH)));
             }
         }
         return atLine(
@@ -89,6 +101,7 @@ public record PatchReport(Series series, RunContext context) {
         return withLines(test, lines);
     }
 
+    /** The text of a report: an introduction, the lines on the patch, and the description of the failure. */
     private String text(List<String> blame, List<String> body) {
         return Stream.of(
                         wrap("pagetwin found a failure with " + seriesName()
@@ -109,27 +122,36 @@ public record PatchReport(Series series, RunContext context) {
         return test.withDetail((detail.isEmpty() ? "" : detail + "\n") + String.join("\n", lines));
     }
 
-    /** Points at a line that ran, if any did. A suspect hunk comes first, then the one with the most lines that ran. */
+    /**
+     * Gives a result the location of the changed line that is the likeliest cause. The hunk is chosen by these
+     * criteria, in order: it has a line that ran; it has a line whose condition ran; it has code at all; it is suspect;
+     * it has the most lines that ran.
+     *
+     * @param rule the kind of failure, for reports that group locations by it
+     * @param suspect whether a hunk belongs to the patch that is blamed
+     */
     public static TestResult atLine(TestResult test, String rule, CoverageReport ran, Predicate<HunkCoverage> suspect) {
+        Comparator<HunkCoverage> byLikelihood = Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
+                .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
+                .thenComparing(hunk -> !hunk.lines().isEmpty())
+                .thenComparing(suspect::test)
+                .thenComparing(hunk -> hunk.count(Status.RAN));
         return ran.hunks().stream()
-                .max(Comparator.comparing((HunkCoverage hunk) -> hunk.count(Status.RAN) > 0)
-                        .thenComparing(hunk -> hunk.count(Status.FOLDED) > 0)
-                        .thenComparing(hunk -> !hunk.lines().isEmpty())
-                        .thenComparing(suspect::test)
-                        .thenComparing(hunk -> hunk.count(Status.RAN)))
-                .map(hunk -> test.withLocation(new TestResult.Location(
-                        hunk.file().path(),
-                        hunk.lines().stream()
-                                .filter(line -> line.ran() && !line.deleted())
-                                .map(ChangedLine::number)
-                                .findFirst()
-                                .orElse(hunk.line()),
-                        rule,
-                        List.of())))
+                .max(byLikelihood)
+                .map(hunk -> test.withLocation(new TestResult.Location(hunk.file().path(), firstLineThatRan(hunk), rule, List.of())))
                 .orElse(test);
     }
 
     private static List<String> wrap(String text) {
         return Wrap.words("", Output.oneLine(text), WIDTH);
+    }
+
+    /** The number of the first added line of a hunk that ran, or else the hunk's own line. */
+    private static int firstLineThatRan(HunkCoverage hunk) {
+        return hunk.lines().stream()
+                .filter(line -> line.ran() && !line.deleted())
+                .map(ChangedLine::number)
+                .findFirst()
+                .orElse(hunk.line());
     }
 }

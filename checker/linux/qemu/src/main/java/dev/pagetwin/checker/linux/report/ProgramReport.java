@@ -15,14 +15,30 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Reports the judged runs of a user's program. */
+/**
+ * Formats the output of a user's C program or a selftest for the report: an excerpt for the terminal, and the complete
+ * text for a log file. If a problem may be a security bug of a released kernel, the excerpt is withheld.
+ *
+ * @param judged the program's runs on the kernel under test and on the base (the kernel without the patch), and the
+ *     problems found in them
+ */
 public record ProgramReport(String name, ProgramJudge judged) {
+    private static final long BYTES_PER_GIB = 1L << 30;
+
+    /** An excerpt has this many lines from the end of the output. */
     private static final int OUTPUT_LINES_SHOWN = 30;
+
+    /** An excerpt also has up to this many earlier lines that report a failure. */
     private static final int FAILURE_LINES_SHOWN = 10;
+
+    /** Words by which a line of output seems to report a failure. */
     private static final Pattern FAILURE =
             Pattern.compile("(?i)fail|\\bnot ok\\b|\\berror|bail out|mismatch|\\bwrong\\b");
 
-    /** A case that passes may have a word of {@link #FAILURE} in its name, and so has a sum without failures. */
+    /**
+     * The exceptions from {@link #FAILURE}: a line that starts with "ok" or "pass" (but not a count such as "pass: 3"),
+     * and a count of zero failures, as in "0 failed" or "fail: 0".
+     */
     private static final Pattern SUCCESS =
             Pattern.compile("(?i)^\\W*(ok|pass(ed)?)\\b(?!: ?\\d)|\\b0 fail|\\bfail\\w*: ?0\\b(?!x)");
 
@@ -32,8 +48,10 @@ public record ProgramReport(String name, ProgramJudge judged) {
     private static final int USUAL_ADDRESS_BITS = 48;
 
     /**
-     * An excerpt of the output, the start of the kernel log, and what was checked. {@code file} has the
-     * {@link #completeOutput}, or is null.
+     * The lines below the program's result: an excerpt of the output, the start of the kernel log, and what was
+     * checked.
+     *
+     * @param file the file that has the {@link #completeOutput}, or null
      */
     public List<String> detail(@Nullable Path file) {
         boolean withheld = withholdsAny();
@@ -100,28 +118,28 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return printable(output).stream().map(line -> QUOTE + line).toList();
     }
 
-    /** The last of the {@link #quoted} lines, after the first earlier ones that tell of a failure. */
+    /** Quotes the end of some output, preceded by the first earlier lines that report a failure. */
     public static List<String> excerpt(String output) {
         return excerpt(printable(output));
     }
 
     private static List<String> excerpt(List<String> output) {
-        int endStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
+        int tailStart = Math.max(0, output.size() - OUTPUT_LINES_SHOWN);
         List<String> lines = new ArrayList<>();
         int failuresShown = 0;
-        int next = 0;
+        int afterLastShown = 0;
         for (int i = 0; i < output.size(); i++) {
-            if (i < endStart) {
+            if (i < tailStart) {
                 if (failuresShown == FAILURE_LINES_SHOWN || !tellsOfFailure(output.get(i))) {
                     continue;
                 }
                 failuresShown++;
             }
-            if (i > next && failuresShown > 0) {
-                lines.add("  (" + Phrases.count(i - next, "line") + " left out)");
+            if (i > afterLastShown && failuresShown > 0) {
+                lines.add("  (" + Phrases.count(i - afterLastShown, "line") + " left out)");
             }
             lines.add(QUOTE + output.get(i));
-            next = i + 1;
+            afterLastShown = i + 1;
         }
         return lines;
     }
@@ -138,15 +156,17 @@ public record ProgramReport(String name, ProgramJudge judged) {
             return Optional.empty();
         }
         return Optional.of(
-                "programs have " + (1L << bits >> 30)
+                "programs have " + (1L << bits) / BYTES_PER_GIB
                         + " GiB of address space, and mmap returns ENOMEM beyond that; for more, use --config FILE with CONFIG_ARM64_VA_BITS_48=y");
     }
 
+    /** The path for the {@link #completeOutput}, named after the program. */
     public Path logFile(Path directory) {
         String stem = name.replaceAll("\\W+", "-").replaceFirst("^-", "");
         return directory.resolve(String.format(Locale.ROOT, "%.100s.log", stem));
     }
 
+    /** The whole output, the kernel log, the kernel's failures, and the output on the base if that differs. */
     public String completeOutput() {
         List<String> lines = new ArrayList<>(output(judged.run()));
         lines.addAll(log());
@@ -168,6 +188,7 @@ public record ProgramReport(String name, ProgramJudge judged) {
         return judged.run().log().lines().map(line -> "  kernel: " + line).toList();
     }
 
+    /** Whether one of the problems may be a security bug, so that the output must stay private. */
     public boolean withholdsAny() {
         return judged.problems().stream().anyMatch(judged::withholds);
     }

@@ -9,12 +9,17 @@ import dev.pagetwin.checker.linux.verdict.FailureEvidence.TriagedFailure;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.List;
 
-/** Decides what reports may show. Of a possible security bug of a released kernel, they have only the title. */
+/**
+ * Keeps possible security bugs of released kernels out of reports, since users publish those. Such a failure is
+ * <em>withheld</em>: a report shows its title, but not the calls that trigger it. The base, which is the kernel without
+ * the patch under test, always counts as released. A bug that only the patch causes is shown in full.
+ */
 public final class Redaction {
     public static final String ADVICE = advice("calls");
 
     private Redaction() {}
 
+    /** The text that replaces what is withheld. The argument names that, such as "calls". */
     static String advice(String withheld) {
         return "This may be a security bug, so its " + withheld + " are not shown. If a released kernel\n"
                 + "has it, tell security@kernel.org before you publish anything.";
@@ -31,7 +36,7 @@ public final class Redaction {
 
         public boolean withholds(Finding finding) {
             return this == BUG_OF_BASE
-                    || this == SAME_FAILURE && finding.failure().sensitive();
+                    || (this == SAME_FAILURE && finding.failure().sensitive());
         }
     }
 
@@ -52,21 +57,27 @@ public final class Redaction {
                                         + finding.failure().explanation());
     }
 
-    /** The name of a failure of the base. A signature lists the calls that it needs. */
+    /**
+     * The name of a failure of the base: its signature, which lists the calls that it needs, or if it is withheld only
+     * its title.
+     */
     public static String name(Finding ofBase) {
         return withholds(ofBase) ? ofBase.failure().title() : ofBase.signature().toString();
     }
 
     /**
-     * The transitions that a report may show. If the series fixes such a bug, any program that the base has not run may
-     * show it.
+     * Returns the transitions (calls made in a state) that the HTML report may show. Those that failed with a withheld
+     * bug are left out. If the patch fixes such a bug of the base, so are those that passed without being compared with
+     * the base, since any of them may trigger it there.
+     *
+     * @param ofBase the failures that only the base has shown
      */
     public static List<Transition> transitions(List<Transition> transitions, List<Finding> ofBase) {
-        boolean fixes = ofBase.stream().anyMatch(finding -> withholds(finding));
+        boolean fixesWithheldBug = ofBase.stream().anyMatch(finding -> withholds(finding));
         return transitions.stream()
                 .filter(transition -> transition.result() != Transition.Result.FAILED_PRIVATELY)
                 .filter(transition ->
-                        !fixes || transition.result() == Transition.Result.COMPARED || transition.failed())
+                        !fixesWithheldBug || transition.result() == Transition.Result.COMPARED || transition.failed())
                 .toList();
     }
 }

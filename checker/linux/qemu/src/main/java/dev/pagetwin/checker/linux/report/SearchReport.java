@@ -34,11 +34,21 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says what a search has tested, and what a patch changes.
+ * Adds to the summary of a run the notes on what a search has tested and what it has left out. It also words the
+ * behaviour changes, and makes the search's part of the JSON report.
  *
+ * <p>The terms are those of the search. A <em>start state</em> is a folio in a given condition, described by values
+ * such as {@code folio=pmd}. A <em>transition</em> is one call made in one state, usually followed by a
+ * <em>read-back</em> that checks the data and tags. A <em>path</em> is one way through the changed code. A
+ * <em>behaviour change</em> is a difference from the <em>base</em>, the kernel without the patch, that the
+ * specification allows. To see whether a difference does harm later, the search <em>follows</em> it with
+ * <em>chains</em> of further calls.
+ *
+ * @param corpus all that the search has run
+ * @param rows the work of each strategy
  * @param starts the start states that the search was given
  * @param depth the depth of a complete search; 0 for one within a budget
- * @param comparison null if a failure or an interrupt has ended the search
+ * @param comparison the confirmed differences from the base; null if a failure or an interrupt has ended the search
  * @param allKnown whether every failure of the search is known
  * @param ofBase the failures that only the base has shown
  */
@@ -50,7 +60,12 @@ public record SearchReport(
         @Nullable Comparison comparison,
         boolean allKnown,
         List<Finding> ofBase) {
-    /** A behaviour change that has a result. Its {@code culprit} is known only after the verdict. */
+    /**
+     * A behaviour change that has a test result.
+     *
+     * @param culprit names the patch that causes it, once the bisection after the verdict has run
+     * @param file its counterexample
+     */
     public record ReportedChange(Change change, Supplier<String> culprit, Path file) {}
 
     /** Adds the notes on the search to the summary of a run. */
@@ -65,26 +80,26 @@ public record SearchReport(
         describeCounts(summary);
 
         List<ReportedChange> behaviourChanges = null;
-        Comparison found = comparison;
-        if (found == null) {
+        Comparison confirmedDifferences = comparison;
+        if (confirmedDifferences == null) {
             summary.line(Topic.LEFT_OUT, "the rest, after a failure or an interrupt");
         } else if (corpus.kernels().hasBase()) {
             behaviourChanges = changes;
-            leftOut(
+            noteLeftOut(
                     summary,
                     corpus.privateDifferences(),
                     "transitions that differ from the base after a failure that is kept private");
-            leftOut(
+            noteLeftOut(
                     summary,
                     transitions.stream().filter(Comparison::needsComparison).count(),
                     "transitions with a difference that was not confirmed");
-            leftOut(summary, found.timed(), "transitions whose differences depend on timing or on page frames");
+            noteLeftOut(summary, confirmedDifferences.timed(), "transitions whose differences depend on timing or on page frames");
         }
 
         Supplier<Record> json = json(transitions, states, behaviourChanges);
         Supplier<Record> matrix = () ->
-                Matrix.of(Redaction.transitions(transitions, ofBase), found == null ? List.of() : found.changes());
-        summary.searched(
+                Matrix.of(Redaction.transitions(transitions, ofBase), confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
+        summary.addSearch(
                 new KernelReport.Searched(extent(), json, matrix),
                 corpus.total().statistics());
     }
@@ -107,25 +122,27 @@ public record SearchReport(
                 .collect(Collectors.joining(", "));
     }
 
+    /** Adds the table of how many tests each strategy has run, of how many possible, and at what cost. */
     private void describeStrategies(KernelSummary summary) {
         String format = "%-15s %9s %-17s%14s %9s";
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
             // A complete search has made all calls that the executor can.
             long possible =
-                    depth > 0 && comparison != null && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
+                    isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.line(
                     Topic.TESTED,
                     format.formatted(
                             row.strategy(),
-                            number(row.run()),
+                            withCommas(row.run()),
                             row.strategy().unit() + "s",
-                            possible == 0 ? "-" : number(possible),
-                            number(row.cost())));
-            row.leftOut().forEach((category, count) -> leftOut(summary, count, category));
+                            possible == 0 ? "-" : withCommas(possible),
+                            withCommas(row.cost())));
+            row.leftOut().forEach((category, count) -> noteLeftOut(summary, count, category));
         }
     }
 
+    /** Counts the states and transitions that were tested, and those that were not tested in full. */
     private void describeTransitions(KernelSummary summary, List<Transition> transitions, long states) {
         Set<StartState> used = transitions.stream()
                 .map(transition -> transition.from().start())
@@ -134,9 +151,9 @@ public record SearchReport(
                 Topic.TESTED,
                 Phrases.count(states, "state")
                         + " from " + Phrases.count(used.size(), "start state")
-                        + (depth > 0 && comparison != null ? "; every call, to depth " + depth : "")
+                        + (isExhaustive() ? "; every call, to depth " + depth : "")
                         + (ran(Strategy.RACES) ? "; raced in " + Phrases.count(corpus.racedStates(), "state") : ""));
-        leftOut(
+        noteLeftOut(
                 summary,
                 starts.stream().filter(start -> !used.contains(start)).count(),
                 "covering start states, of " + starts.size());
@@ -149,9 +166,9 @@ public record SearchReport(
                     Topic.LEFT_OUT,
                     "races" + (depth > 1 ? "; before the last call, all but those that build states" : ""));
         }
-        leftOut(summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
-        leftOut(summary, count(transitions, Result.ABANDONED), "transitions that ended early");
-        leftOut(
+        noteLeftOut(summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
+        noteLeftOut(summary, count(transitions, Result.ABANDONED), "transitions that ended early");
+        noteLeftOut(
                 summary,
                 transitions.stream()
                         .filter(transition -> transition.program().uses(Arg.UNCHECKED))
@@ -162,14 +179,15 @@ public record SearchReport(
 
     /** Describes the transitions that ran the patch, and the changed branches. */
     private void describeHits(KernelSummary summary, List<Transition> hits) {
-        long paths = paths(hits.stream());
-        long comparedPaths = paths(hits.stream().filter(hit -> hit.result() == Result.COMPARED));
+        long paths = countPaths(hits.stream());
+        long comparedPaths = countPaths(hits.stream().filter(hit -> hit.result() == Result.COMPARED));
         summary.line(
                 Topic.TESTED,
                 Phrases.count(hits.size(), "transition") + " ran the patch, on " + Phrases.count(paths, "path") + "; "
-                        + number(count(hits, Result.COMPARED)) + " compared in full");
-        leftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
+                        + withCommas(count(hits, Result.COMPARED)) + " compared in full");
+        noteLeftOut(summary, paths - comparedPaths, "paths that were not compared with the base");
 
+        // A branch has two outcomes in this set if it went both ways, and otherwise one.
         Set<Trace.Branch> outcomes = corpus.total().branches();
         long branches =
                 outcomes.stream().map(Trace.Branch::instruction).distinct().count();
@@ -180,6 +198,7 @@ public record SearchReport(
         }
     }
 
+    /** Says how far the search has followed the states that differ from the base. */
     private void describeChains(KernelSummary summary) {
         DifferingStates differingStates = corpus.differingStates();
         if (differingStates.chains() > 0) {
@@ -194,51 +213,57 @@ public record SearchReport(
         return Phrases.count(count, "chain") + " of up to " + Phrases.count(calls, "more call") + " and a read-back";
     }
 
+    /** Counts the transitions that a failure has ended. */
     private void describeFailures(KernelSummary summary, List<Transition> transitions) {
-        long hidden = count(transitions, Result.FAILED_PRIVATELY);
-        long failed = hidden + count(transitions, Result.FAILED);
+        long withheld = count(transitions, Result.FAILED_PRIVATELY);
+        long failed = withheld + count(transitions, Result.FAILED);
         if (failed > 0) {
             String knownBugs = corpus.kernels().hasBase() ? "bugs of the base" : "known bugs";
             String whose = allKnown ? knownBugs : "the failures above";
             summary.background(
                     allKnown ? Topic.KNOWN : Topic.FAILED, whose + " ended " + Phrases.count(failed, "transition"));
         }
-        leftOut(summary, hidden, "failed transitions in the HTML report, since they may show a security bug");
+        noteLeftOut(summary, withheld, "failed transitions in the HTML report, since they may show a security bug");
     }
 
     private boolean ran(Strategy strategy) {
         return rows.stream().anyMatch(row -> row.strategy() == strategy);
     }
 
-    private static long paths(Stream<Transition> hits) {
+    /** The number of different paths through the patch that these transitions took. */
+    private static long countPaths(Stream<Transition> hits) {
         return hits.map(transition -> transition.reach().path()).distinct().count();
     }
 
-    /** The values of start states that the budget has not reached, and those that the kernel has never shown. */
+    /**
+     * Names the values of start states that were not tested. Either the budget has not reached them, or the search
+     * tried to build them and the kernel's pages never showed them, as when a THP is not granted.
+     */
     private void describeValues(KernelSummary summary, List<Transition> transitions) {
-        Set<Dimension.Value> unused =
+        Set<Dimension.Value> unreached =
                 starts.stream().flatMap(start -> start.values().stream()).collect(Collectors.toSet());
-        Set<Dimension.Value> claimed = new HashSet<>();
+        Set<Dimension.Value> unconfirmed = new HashSet<>();
         Set<Dimension.Value> confirmed = new HashSet<>();
         for (Transition transition : transitions) {
             StartState start = transition.from().start();
-            start.values().forEach(unused::remove);
-            if (transition.after().depth() == 0 && !transition.pages().isEmpty()) {
-                start.values().stream().filter(start::tests).forEach(claimed::add);
+            start.values().forEach(unreached::remove);
+            boolean observesStartState = transition.after().depth() == 0 && !transition.pages().isEmpty();
+            if (observesStartState) {
+                start.values().stream().filter(start::tests).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
                         .filter(start::tests)
                         .forEach(confirmed::add);
             }
         }
-        claimed.removeAll(confirmed);
-        if (!unused.isEmpty() && comparison != null && !transitions.isEmpty()) {
+        unconfirmed.removeAll(confirmed);
+        if (!unreached.isEmpty() && isFinished() && !transitions.isEmpty()) {
             summary.background(
                     Topic.SKIPPED,
-                    Phrases.count(unused.size(), "value") + " of start states: not reached within the budget");
-            summary.detail(Topic.LEFT_OUT, names(unused));
+                    Phrases.count(unreached.size(), "value") + " of start states: not reached within the budget");
+            summary.detail(Topic.LEFT_OUT, names(unreached));
         }
-        if (!claimed.isEmpty()) {
-            summary.detail(Topic.SKIPPED, names(claimed) + ": did not arise in the start states that were observed");
+        if (!unconfirmed.isEmpty()) {
+            summary.detail(Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
         }
     }
 
@@ -249,6 +274,7 @@ public record SearchReport(
                 .collect(Collectors.joining(", "));
     }
 
+    /** Adds some counters to the complete report, and says so if no race ran on two CPUs although it could have. */
     private void describeCounts(KernelSummary summary) {
         Statistics counts = corpus.total().statistics();
 
@@ -262,24 +288,21 @@ public record SearchReport(
                         Counter.ON_TWO_CPUS,
                         Counter.IN_FLUSH)
                 .forEach(counter ->
-                        summary.detail(Topic.SEARCHED, counter.label() + ": " + number(counts.get(counter))));
-        if (depth == 0
-                && comparison != null
-                && ran(Strategy.RACES)
-                && counts.get(Counter.ON_TWO_CPUS) == 0
-                && corpus.kernels().features().has(Feature.TWO_CPUS)) {
+                        summary.detail(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
+        boolean couldRaceOnTwoCpus = ran(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
+        if (depth == 0 && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
             summary.background(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }
     }
 
     /** A behaviour change in one line. */
     public static String headline(Change change) {
-        return after(change.state()) + ", " + change.difference() + "; "
+        return describeState(change.state()) + ", " + change.difference() + "; "
                 + Phrases.count(change.transitions().size(), "transition");
     }
 
     /** Describes a state, such as {@code after mlock, mremap in state folio=pmd}. */
-    private static String after(State state) {
+    private static String describeState(State state) {
         String calls = state.moves().stream().map(move -> move.type().text()).collect(Collectors.joining(", "));
         return (calls.isEmpty() ? "" : "after " + calls + " ") + "in state " + state.start();
     }
@@ -294,11 +317,12 @@ public record SearchReport(
         if (!change.others().isEmpty()) {
             lines.addAll(Wrap.words("  also: ", String.join(", ", change.others())));
         }
-        lines.add("  " + followed(change, transitions));
+        lines.add("  " + describeFollowUp(change, transitions));
         return lines;
     }
 
-    private static String followed(Change change, List<Transition> transitions) {
+    /** Says how many further calls the search has made after a behaviour change, and whether all of them passed. */
+    private static String describeFollowUp(Change change, List<Transition> transitions) {
         Set<State> changed =
                 change.transitions().stream().map(Transition::after).collect(Collectors.toSet());
         List<Transition> later = transitions.stream()
@@ -316,7 +340,10 @@ public record SearchReport(
         return "followed" + harm + " by " + chains(later.size(), longest);
     }
 
-    /** The calls of a state since the first of some others, or 0 if it has passed through none. */
+    /**
+     * If the calls that lead to {@code state} pass through one of the {@code earlier} states, returns how many come
+     * after the first of those. Otherwise returns 0.
+     */
     private static int callsSince(Set<State> earlier, State state) {
         for (int depth = 0; depth < state.depth(); depth++) {
             if (earlier.contains(state.at(depth))) {
@@ -326,9 +353,10 @@ public record SearchReport(
         return 0;
     }
 
-    private static void leftOut(KernelSummary summary, long count, String category) {
+    /** Notes in the complete report how many things of a category were not tested, if any. */
+    private static void noteLeftOut(KernelSummary summary, long count, String category) {
         if (count > 0) {
-            summary.detail(Topic.LEFT_OUT, category + ": " + number(count));
+            summary.detail(Topic.LEFT_OUT, category + ": " + withCommas(count));
         }
     }
 
@@ -338,7 +366,7 @@ public record SearchReport(
                 .count();
     }
 
-    private static String number(long value) {
+    private static String withCommas(long value) {
         return String.format(Locale.ROOT, "%,d", value);
     }
 
@@ -384,5 +412,15 @@ public record SearchReport(
                     String.valueOf(reported.file().getFileName()),
                     change.program().toString().lines().toList());
         }
+    }
+
+    /** Whether the search has run to its end, and was not cut short by a failure or an interrupt. */
+    private boolean isFinished() {
+        return comparison != null;
+    }
+
+    /** Whether this is a finished {@code explore}, which has made every call up to its depth. */
+    private boolean isExhaustive() {
+        return depth > 0 && isFinished();
     }
 }

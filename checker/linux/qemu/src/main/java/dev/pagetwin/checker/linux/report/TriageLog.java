@@ -4,13 +4,16 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.triage.Attempt;
 import java.util.List;
 
-/** Lists what triage has tried for a failure, for the complete report. */
+/**
+ * Lists, for the complete report, what triage has tried for a failure: repeating it, shrinking it, and looking for it
+ * on the base (the kernel without the patch).
+ */
 public final class TriageLog {
     private TriageLog() {}
 
     /**
-     * The name of a failure, and a line for each attempt. Those of a {@code withheld} failure would tell how to cause
-     * it.
+     * Returns the name of a failure, and a line for each attempt. The attempts are left out if the failure is
+     * {@code withheld} as a possible security bug, since they would tell how to trigger it.
      */
     public static String text(String name, List<Attempt> attempts, boolean withheld) {
         if (withheld) {

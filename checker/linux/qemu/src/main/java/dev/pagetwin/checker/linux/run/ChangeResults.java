@@ -59,7 +59,7 @@ public record ChangeResults(KernelRun run, Policy policy) {
         // because it may show a security bug.
         boolean isComparisonComplete = compared > 0 && corpus.privateDifferences() == 0;
         if (isComparisonComplete || !tests.isEmpty()) {
-            run.summary().compared(tests, policy.strict);
+            run.summary().addComparison(tests, policy.strict);
         } else if (policy.strict) {
             run.summary().add(new IncompleteComparison(/* hasBase= */ true, compared));
         }

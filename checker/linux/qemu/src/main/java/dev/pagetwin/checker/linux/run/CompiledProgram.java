@@ -107,7 +107,7 @@ public record CompiledProgram(String name, byte[] archive, boolean inBase) {
         ProgramReport report = new ProgramReport(name, judged);
         String ownDetail = last.detail().isEmpty() ? "" : last.detail() + "\n";
         summary.show(last.withDetail(ownDetail + String.join("\n", report.detail(writeOutput(report, run)))));
-        summary.review(judged.run().forReview());
+        summary.addRulesForReview(judged.run().forReview());
         for (ProgramJudge.Problem problem : judged.problems()) {
             if (problem.blame() == ProgramJudge.Blame.KNOWN) {
                 summary.line(Topic.KNOWN, name + ": " + judged.publicText(problem));

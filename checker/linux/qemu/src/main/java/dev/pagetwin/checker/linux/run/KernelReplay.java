@@ -72,7 +72,7 @@ public final class KernelReplay {
             context.progress().at("replaying", i, inputs.size());
             baseFailures.addAll(replayInput(inputs.get(i), strict, debugger));
         }
-        summary.review(runner.forReview());
+        summary.addRulesForReview(runner.forReview());
         run.findFixed(baseFailures);
     }
 
@@ -173,7 +173,7 @@ public final class KernelReplay {
         ReplayedChange evidence = new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, base != null, strict);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
-            summary.compared(List.of(test), strict);
+            summary.addComparison(List.of(test), strict);
         } else {
             summary.add(test);
         }
@@ -238,7 +238,7 @@ public final class KernelReplay {
         summary.add(evidence);
         if (evidence.written()) {
             summary.line(Topic.SHRUNK, evidence.message());
-            summary.written(output, rules.withheld(shrunk));
+            summary.reportFile(output, rules.withheld(shrunk));
         }
     }
 }

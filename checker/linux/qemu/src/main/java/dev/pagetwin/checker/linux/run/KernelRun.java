@@ -128,10 +128,10 @@ public record KernelRun(
             Prerequisites prerequisites = new Prerequisites(kernel);
             if (VerdictTable.passes(prerequisites)) {
                 reportMemoryOptions(target.vm(), runner, summary);
-                summary.unmonitored(target.vm());
+                summary.reportMissingChecks(target.vm());
                 command.accept(run);
-                summary.errorsBetweenPrograms(runner.errorsBetweenPrograms());
-                summary.known(run.reported);
+                summary.addErrorsBetweenPrograms(runner.errorsBetweenPrograms());
+                summary.reportKnownBugs(run.reported);
             } else {
                 summary.add(prerequisites);
             }
@@ -157,7 +157,7 @@ public record KernelRun(
             List<ExecutorError> errors,
             RunContext context,
             KernelSummary summary) {
-        summary.bootErrors(errors);
+        summary.addBootErrors(errors);
         List<ExecutorError> added = ofBase == null ? List.of() : ExecutorError.added(ofBase, errors);
         if (added.isEmpty()) {
             return false;
@@ -294,7 +294,7 @@ public record KernelRun(
                     fixes.add(fix);
                 }
             }
-            summary.fixed(fixes);
+            summary.reportFixes(fixes);
         }
     }
 

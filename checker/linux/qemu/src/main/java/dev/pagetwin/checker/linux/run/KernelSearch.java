@@ -357,8 +357,8 @@ public final class KernelSearch {
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
-        run.summary().replayed(corpus.total().replayed());
-        run.summary().lacks(run.features());
+        run.summary().addReplayed(corpus.total().replayed());
+        run.summary().reportMissingFeatures(run.features());
         List<SearchReport.ReportedChange> changes = List.of();
         if (comparison != null && corpus.kernels().hasBase()) {
             changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
@@ -381,7 +381,7 @@ public final class KernelSearch {
         }
         Capabilities features = tree.features.apply(run.features());
         Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
-        Store store = new Store(tree.kernels.first().directory(), baseCampaign, run.summary()::problem);
+        Store store = new Store(tree.kernels.first().directory(), baseCampaign, run.summary()::reportFileError);
         String name = "index-"
                 + Digest.of(
                         budget.toString(),

@@ -192,7 +192,7 @@ final class LitmusRun {
     private Engine withDiskCache(VmConfig base, Engine engine) {
         Patch oldCode = new Patch(Code.NONE, Code.NONE, Code.of(base.changedCode()));
         Campaign campaign = new Campaign(base, null, run.features(), oldCode);
-        Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::problem);
+        Store store = new Store(Directories.parent(base.image()), campaign, run.summary()::reportFileError);
         return new Journal(store, engine, run.context().stop());
     }
 

@@ -59,7 +59,7 @@ record SweptTest(
     void addToSummary(List<String> skipped) {
         KernelSummary summary = run.summary();
         if (!hidesCounts()) {
-            summary.counted(table.tested().results().statistics());
+            summary.addCounters(table.tested().results().statistics());
         }
         report().addCaveats(summary);
         Bug bug = triage.newBug();
@@ -128,7 +128,7 @@ record SweptTest(
                     "behaviour change in " + test().fileName(),
                     strict)));
         }
-        run.summary().compared(changes, strict);
+        run.summary().addComparison(changes, strict);
     }
 
     /**

@@ -149,7 +149,7 @@ final class Triage implements Scheduler.Listener {
                 .forEach(bug -> run.report(
                         RaceStacks.addTo(bug, run.runner(), context.stop()),
                         String.valueOf(foundBy.get(bug.finding()))));
-        interimFiles.end(completed).forEach(run.summary()::unshrunk);
+        interimFiles.end(completed).forEach(run.summary()::reportUnshrunkFile);
     }
 
     /** The first bug that fails the run, or null. */

@@ -8,7 +8,10 @@ import dev.pagetwin.checker.linux.oracle.conform.ConformanceReport;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Differences between a kernel and its base, or the model. */
+/**
+ * The {@link Evidence} from comparing a patched kernel with its base (the kernel without the patch), or a kernel with
+ * pagetwin's model. A "probe" is a small program that finds out whether a kernel has a feature, such as zswap.
+ */
 public sealed interface ComparisonEvidence extends Evidence {
     /** The features that only one of two kernels has. */
     static List<Evidence> ofFeatures(Capabilities base, Capabilities patched) {
@@ -28,6 +31,7 @@ public sealed interface ComparisonEvidence extends Evidence {
 
     /** The probe of a feature works only on the base. */
     record LostFeature(Feature feature, Capabilities.Reason withPatch) implements ComparisonEvidence {
+        /** Whether a call of the probe fails with the patch, as opposed to succeeding without an effect. */
         boolean callFails() {
             return withPatch.cause() != Capabilities.Reason.Cause.NO_EFFECT;
         }
@@ -78,8 +82,8 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * A comparison under {@code --no-functional-change} that has no base, no compared transition, or only private
-     * differences.
+     * {@code --no-functional-change} could not be checked. There is no base, or no call was compared with it, or all
+     * differences are withheld because they may show a security bug.
      */
     record IncompleteComparison(boolean hasBase, long comparedTransitions) implements ComparisonEvidence {
 
@@ -100,8 +104,11 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * The result of {@code conform}: the differences that no limit of the model explains, and the limits that Linux did
-     * not show.
+     * The result of {@code linux conform}, which makes the same calls on Linux and in the model. A "limit" is a
+     * documented way in which the model differs from Linux.
+     *
+     * @param unlisted the differences that no limit explains
+     * @param stale the limits that Linux did not show
      */
     record ModelComparison(
             String release, List<String> unlisted, List<String> stale, int calls, int differingCalls, int limits)

@@ -2,7 +2,11 @@ package dev.pagetwin.checker.linux.verdict;
 
 import dev.pagetwin.checker.common.result.TestResult;
 
-/** An observation of a stage. Evidence describes itself, and leaves its verdict to {@link VerdictTable}. */
+/**
+ * Something that a run on a kernel has observed, such as a crash at boot or too little coverage. Each kind is a record
+ * that has the facts and can describe them. It does not say whether the run passes: {@link VerdictTable} decides that
+ * for all kinds in one place, and makes a {@link TestResult} of each observation.
+ */
 public sealed interface Evidence
         permits GuestEvidence,
                 FailureEvidence,

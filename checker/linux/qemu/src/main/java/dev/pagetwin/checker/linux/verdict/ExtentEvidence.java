@@ -12,9 +12,15 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import java.util.List;
 
-/** How much a run has tested. */
+/** The {@link Evidence} on how much a run has tested. A run without failures passes only if that is enough. */
 public sealed interface ExtentEvidence extends Evidence {
-    /** The counts of a search that has found no new failure. */
+    /**
+     * The counts of a search that has found no new failure.
+     *
+     * @param judgedTests the tests that ran to a verdict
+     * @param abandonedPrograms those of the {@code programs} that ended early, without a verdict
+     * @param onlyReplays whether the search only replayed counterexamples, of which there may be few
+     */
     record SearchExtent(long judgedTests, long programs, long abandonedPrograms, boolean onlyReplays)
             implements ExtentEvidence {
         static final int MIN_TESTS = 100;

@@ -7,10 +7,15 @@ import dev.pagetwin.checker.linux.triage.Judgement;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 
-/** Failures that an oracle has found. */
+/** The {@link Evidence} about failures of test programs. "The base" is the kernel without the patch under test. */
 public sealed interface FailureEvidence extends Evidence {
-    /** A failure after triage. Of a {@code withheld} one, only the title may be shown. */
+    /**
+     * A failure that triage has repeated, shrunk and tried on the base.
+     *
+     * @param withheld whether it may be a security bug, so that only its title may be shown
+     */
     record TriagedFailure(String test, Bug bug, boolean hasBase, boolean withheld) implements FailureEvidence {
+        /** What triage has concluded, to be appended to the message. Empty for a failure that is plainly new. */
         private String note() {
             if (bug.judgement() instanceof Judgement.Known known) {
                 return "; known by rule " + known.rule().text();

@@ -9,7 +9,11 @@ import dev.pagetwin.checker.linux.oracle.Failure;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Observations of a kernel or of QEMU that need no test program. */
+/**
+ * The {@link Evidence} about a kernel or QEMU that needs no test program: from the boot, and from the probes that find
+ * out which features the kernel has. The "executor" is our init process in the guest, which makes the calls. "The base"
+ * is the kernel without the patch under test.
+ */
 public sealed interface GuestEvidence extends Evidence {
     /** The kernel has crashed with no program running. */
     record BootCrash(Failure crash) implements GuestEvidence {
@@ -30,7 +34,9 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** Requests of the executor's boot that fail only with the patch. There is at least one. */
+    /**
+     * The executor's requests at boot, such as writes to sysfs, that fail only with the patch. There is at least one.
+     */
     record BootRegression(List<ExecutorError> errors) implements GuestEvidence {
         boolean onlyFilesAreMissing() {
             return errors.stream().allMatch(ExecutorError::isMissingFile);
@@ -106,7 +112,9 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public String message() {
-            for (Feature feature : swaps() ? List.of(Feature.MTE) : SWAP_DEVICES) {
+            // If a probe did not finish, the kernel may well have the feature. So say that first.
+            List<Feature> inQuestion = swaps() ? List.of(Feature.MTE) : SWAP_DEVICES;
+            for (Feature feature : inQuestion) {
                 Capabilities.Reason reason = kernel.missing().get(feature);
                 if (reason != null && reason.cause() == Capabilities.Reason.Cause.UNFINISHED) {
                     return "the probe of " + feature.text() + " did not complete: " + reason;
@@ -129,7 +137,7 @@ public sealed interface GuestEvidence extends Evidence {
         }
     }
 
-    /** The base has booted, and then crashed or lost its guest during the probes. */
+    /** The base has booted, but during the probes it crashed or QEMU failed. */
     record UnprobedBase(RuntimeException error) implements GuestEvidence {
 
         @Override

@@ -8,10 +8,14 @@ import dev.pagetwin.checker.linux.triage.ProgramJudge;
 import dev.pagetwin.checker.linux.triage.TestOutput;
 import java.util.Set;
 
-/** Observations of a user's C program or a selftest. */
+/**
+ * The {@link Evidence} from a user's C program or a kernel selftest. Such a program runs at several start times, which
+ * vary its timing, on the kernel under test and on the base (the kernel without the patch).
+ */
 public sealed interface ProgramEvidence extends Evidence {
     /**
-     * A failure of the kernel during a program, or a complaint of the program itself.
+     * A problem of a program. Either the kernel has failed while it ran, or the program itself reports a failure; then
+     * {@code problem.failure()} is null.
      *
      * @param inBase whether the program is a selftest that the base has too
      * @param listed the signatures of the known failures of a kernel without a base
@@ -19,6 +23,7 @@ public sealed interface ProgramEvidence extends Evidence {
     record ProgramProblem(
             String test, ProgramJudge.Problem problem, ProgramJudge runs, boolean inBase, Set<String> listed)
             implements ProgramEvidence {
+        /** Whether the base has the same problem, and that clears the patch. */
         boolean isExcusedByBase() {
             // The test of a new interface fails on the base in any case, so that excuses nothing.
             boolean newTestFails = problem.failure() == null && !inBase;
@@ -27,10 +32,12 @@ public sealed interface ProgramEvidence extends Evidence {
                     && runs.run().hasEnded();
         }
 
+        /** Whether the runs do not show that the problem is new. */
         boolean isUnattributed() {
             return problem.blame() != ProgramJudge.Blame.NEW;
         }
 
+        /** Whether an existing selftest reports a failure, and there is no base to show if it always did. */
         boolean isOldTestWithoutBase() {
             return inBase && problem.failure() == null && runs.onBase() == null;
         }

@@ -14,8 +14,12 @@ public sealed interface ReplayEvidence extends Evidence {
     record ReplayedFile(String test, ReplayEnd end, String message) implements ReplayEvidence {}
 
     /**
-     * The replay of a recorded behaviour change. A value is null if the program has ended early; without a base the two
-     * are equal.
+     * The replay of a file that records a behaviour change: a value that differed between the patched kernel and its
+     * base, the kernel without the patch.
+     *
+     * @param now the value on the kernel under test; null if the program has ended early
+     * @param was the value on the base, likewise; equal to {@code now} if there is no base
+     * @param strict whether {@code --no-functional-change} is given
      */
     record ReplayedChange(
             String test,

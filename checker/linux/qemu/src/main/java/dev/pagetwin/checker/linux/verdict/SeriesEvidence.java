@@ -6,7 +6,7 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.series.patch.OrderingChange;
 import java.util.List;
 
-/** Observations of the stages that only some series need. */
+/** The {@link Evidence} that arises only for a series that changes locking or memory ordering. */
 public sealed interface SeriesEvidence extends Evidence {
     /** With lockdep the base compiles, and the series does not. */
     record LockdepCompileError(List<String> compilerOutput) implements SeriesEvidence {
@@ -46,9 +46,9 @@ public sealed interface SeriesEvidence extends Evidence {
         }
     }
 
-    /** The series changes barriers or marked accesses. */
+    /** The series changes memory barriers or marked accesses such as {@code READ_ONCE}, which QEMU cannot test. */
     record ChangedOrdering(List<OrderingChange> changes) implements SeriesEvidence {
-        private static final int NAMED = 3;
+        private static final int MAX_PRIMITIVES_NAMED = 3;
 
         @Override
         public String test() {
@@ -59,7 +59,7 @@ public sealed interface SeriesEvidence extends Evidence {
         public String message() {
             List<String> primitives =
                     changes.stream().map(OrderingChange::primitive).distinct().toList();
-            return "memory ordering was not tested (" + Phrases.first(NAMED, primitives) + ")";
+            return "memory ordering was not tested (" + Phrases.first(MAX_PRIMITIVES_NAMED, primitives) + ")";
         }
     }
 }

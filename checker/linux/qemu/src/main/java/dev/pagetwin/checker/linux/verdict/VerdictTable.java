@@ -42,11 +42,19 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.LockdepCompileError;
 import java.util.List;
 
 /**
- * Turns {@link Evidence} into verdicts. The first row that matches decides, and the last row of each kind has no
- * condition. A run has the worst verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * Decides the verdict of each observation ({@link Evidence}) of a run on a kernel. No other class chooses a verdict.
+ *
+ * <p>A row reads {@code when(kind, condition in words, predicate).then(verdict, reason)}. The first row that matches
+ * decides. The last row of each kind has no condition, and is written {@code otherwise}, or {@code always} if it is the
+ * only one. {@code thenKnown} marks a failure that is reported, but does not fail the run. A run has the worst verdict
+ * of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ *
+ * <p>In the rows, "the base" is the kernel without the patch under test, a "baseline" is a list of known failures, and
+ * a "probe" is a program that tests for a kernel feature.
  */
 public final class VerdictTable {
     static final List<VerdictRow> ROWS = List.of(
+            // The boot and the probes
             always(BootCrash.class).then(FAIL, "A kernel must boot."),
             always(TestsPrevented.class)
                     .then(INCONCLUSIVE, "A baseline may accept a crash at boot, but nothing was tested."),
@@ -59,9 +67,8 @@ public final class VerdictTable {
             otherwise(Prerequisites.class).then(INCONCLUSIVE, "Most tests need both."),
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
-            when(
-                            TriagedFailure.class,
-                            "a rule of triage excuses it",
+            // Failures of test programs
+            when(TriagedFailure.class, "a rule of triage excuses it",
                             failure -> failure.bug().known())
                     .thenKnown("The report names the rule."),
             when(
@@ -75,6 +82,7 @@ public final class VerdictTable {
             always(BugInLitmusTest.class).then(FAIL, "The oracles apply whatever the test claims."),
             always(FailureWithoutBase.class).then(INCONCLUSIVE, "The failure may be older than the series."),
             always(FixedFailure.class).then(PASS, "Only the base fails."),
+            // Differences from the base or from the model
             when(LostFeature.class, "a call of the probe fails", LostFeature::callFails)
                     .then(FAIL, "The tests that need the feature would only be skipped."),
             otherwise(LostFeature.class).then(INCONCLUSIVE, "A call that now does nothing may be a new policy."),
@@ -97,9 +105,8 @@ public final class VerdictTable {
                             model -> !model.stale().isEmpty())
                     .then(FAIL, "A stale limit could hide a later difference."),
             otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
-            when(
-                            SearchExtent.class,
-                            "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
+            // Whether enough was tested
+            when(SearchExtent.class, "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
                             SearchExtent::hasTooFewTests)
                     .then(INCONCLUSIVE, "So few tests say nothing about a kernel."),
             when(SearchExtent.class, "over half of the programs ended early", SearchExtent::isMostlyAbandoned)
@@ -109,6 +116,7 @@ public final class VerdictTable {
             when(LineCoverage.class, "the coverage gate finds a shortfall", LineCoverage::fallsShort)
                     .then(INCONCLUSIVE, "Code that did not run was not tested."),
             otherwise(LineCoverage.class).then(PASS, "Enough changed lines ran for --fail-under."),
+            // The commands replay and shrink
             when(ReplayedFile.class, "every call ran as specified", file -> file.end() == ReplayEnd.COMPLETED)
                     .then(PASS, "The kernel does not show this bug."),
             when(ReplayedFile.class, "the kernel cannot run the file", file -> file.end() == ReplayEnd.NOT_APPLICABLE)
@@ -131,9 +139,8 @@ public final class VerdictTable {
             when(ShrunkFile.class, "it was written", ShrunkFile::written)
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."),
-            when(
-                            ProgramProblem.class,
-                            "the base has it, the program ended, and it is no complaint of a new test",
+            // The user's programs and selftests
+            when(ProgramProblem.class, "the base has it, the program ended, and it is no complaint of a new test",
                             ProgramProblem::isExcusedByBase)
                     .thenKnown("The problem is older than the series."),
             when(
@@ -157,6 +164,7 @@ public final class VerdictTable {
             when(ProgramEnd.class, "a case has passed", ProgramEnd::passedAnyCase)
                     .then(PASS, "The program ran without a new problem."),
             otherwise(ProgramEnd.class).then(SKIP, "The program has tested nothing."),
+            // Series that change locking or memory ordering
             always(LockdepCompileError.class).then(FAIL, "The base builds with the same config."),
             always(LockdepBuildStopped.class).then(INCONCLUSIVE, "The changed locking was not checked."),
             always(ChangedOrdering.class)

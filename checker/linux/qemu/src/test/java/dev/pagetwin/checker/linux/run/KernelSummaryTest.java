@@ -110,7 +110,7 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.line(Topic.KERNEL, "Linux");
         summary.detail(Topic.BUILD, "3 files compiled");
-        summary.replayed(List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
+        summary.addReplayed(List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
         summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");
@@ -187,14 +187,14 @@ class KernelSummaryTest {
         RunContext context =
                 new RunContext(Budget.DEFAULT, 1, null, out, false, Progress.NONE, stop, Baseline.NONE, line -> {});
         KernelSummary summary = new KernelSummary();
-        return summary.report(summary.covered(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
+        return summary.report(summary.addCoverage(List.of(PASSED), coverage, new CoverageGate(75), stop), context, "")
                 .written(context, false);
     }
 
     @Test
     void skippedCounterexamplesAreGroupedByReason() {
         KernelSummary summary = new KernelSummary();
-        summary.replayed(List.of(
+        summary.addReplayed(List.of(
                 new JobResult.Replayed("x/a.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE),
                 new JobResult.Replayed("y/b.cex", ReplayEnd.NOT_APPLICABLE, "step 1 (pin) races", Code.NONE)));
         summary.report(List.of(PASSED), context(), "").written(context(), false);
@@ -248,7 +248,7 @@ class KernelSummaryTest {
     private KernelReport reportOf(FakeSearch search) {
         assertThat(search.bugs()).isEmpty();
         KernelSummary summary = new KernelSummary();
-        summary.counted(search.corpus.total().statistics());
+        summary.addCounters(search.corpus.total().statistics());
         return summary.report(List.of(PASSED), context(), "all is well");
     }
 
@@ -288,8 +288,8 @@ class KernelSummaryTest {
     void onlyAPassingSeriesLeavesTheBackgroundToTheFile(String patch, Verdict verdict, boolean shown) {
         KernelSummary summary = new KernelSummary();
         summary.namePatch(patch);
-        summary.lacks(new Capabilities("7.3", 4096, Map.of(), false));
-        summary.known(List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
+        summary.reportMissingFeatures(new Capabilities("7.3", 4096, Map.of(), false));
+        summary.reportKnownBugs(List.of(excused(Judgement.Rule.SAME_ON_BASE), excused(Judgement.Rule.OTHER_SETTINGS)));
         RunResult result = summary.report(List.of(TestResult.of("a", verdict, "")), context(), "")
                 .written(context(), false);
         String terminal = String.join("\n", result.summary());

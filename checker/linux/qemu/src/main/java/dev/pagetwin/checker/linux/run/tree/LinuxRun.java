@@ -213,12 +213,12 @@ final class LinuxRun {
                 new ChangedOrdering(OrderingChange.in(session.series().changes()));
         if (!ordering.changes().isEmpty()) {
             results.add(VerdictTable.judge(ordering));
-            summary.untested(ordering);
+            summary.reportChangedOrdering(ordering);
         }
         writeLcov(coverage);
         RunContext context = session.context();
         KernelReport decided = summary.report(
-                summary.covered(results, coverage, session.request().gate(), context.stop()), context, passMessage);
+                summary.addCoverage(results, coverage, session.request().gate(), context.stop()), context, passMessage);
         return session.attribution().answer(decided);
     }
 

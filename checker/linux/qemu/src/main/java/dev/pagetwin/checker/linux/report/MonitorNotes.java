@@ -1,0 +1,56 @@
+package dev.pagetwin.checker.linux.report;
+
+import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.linux.oracle.PageTables;
+import dev.pagetwin.checker.linux.oracle.StateChecks;
+import dev.pagetwin.checker.linux.search.Counter;
+import dev.pagetwin.checker.linux.search.CounterGroup;
+import dev.pagetwin.checker.linux.search.Statistics;
+import dev.pagetwin.spec.monitor.MmuRule;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeSet;
+
+/**
+ * Words the notes on how often each rule for TLBs and tags, and each invariant of the page tables and folios, was
+ * checked in a run. Our QEMU plugin records page table stores, TLB flushes and the state of pages for these checks. A
+ * "BBM level" is the hardware's support for changing a mapping without break-before-make.
+ */
+final class MonitorNotes {
+    private MonitorNotes() {}
+
+    /** Adds one line with the totals, and for the complete report a line for each rule and invariant. */
+    static void addTo(KernelSummary summary, Statistics counters) {
+        Map<String, Long> checks = counters.group(CounterGroup.MONITOR);
+        if (checks.isEmpty()) {
+            return;
+        }
+        if (counters.get(Counter.STATES) == 0) {
+            // No state of the folios was read, and without one this rule cannot fail. So do not claim it.
+            checks.remove(MmuRule.DIRTY_STATE_IS_KEPT.title());
+        }
+        Map<String, Long> invariants = counters.group(CounterGroup.INVARIANT);
+        summary.line(
+                Topic.TESTED,
+                checks.size() + " TLB and tag rules at BBM level "
+                        + String.join(
+                                " and ", counters.group(CounterGroup.BBM_LEVEL).keySet())
+                        + (invariants.isEmpty() ? "" : ", " + Phrases.count(invariants.size(), "invariant")));
+        for (MmuRule rule : MmuRule.values()) {
+            noteCount(summary, Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());
+        }
+        counters.group(CounterGroup.EXEMPTION).forEach((name, count) -> noteCount(summary, Topic.EXEMPTED, count, name));
+        PageTables.CHECKED.forEach(name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
+        if (counters.get(Counter.STATES) > 0) {
+            String format = "%,d read; left out: %,d not at rest, and those with two CPUs";
+            long busy = counters.get(Counter.BUSY_STATES);
+            summary.detail(Topic.STATES, String.format(Locale.ROOT, format, counters.get(Counter.STATES), busy));
+            new TreeSet<>(StateChecks.CHECKED.keySet())
+                    .forEach(name -> noteCount(summary, Topic.STATES, invariants.getOrDefault(name, 0L), name));
+        }
+    }
+
+    private static void noteCount(KernelSummary summary, Topic topic, long count, String name) {
+        summary.detail(topic, Phrases.count(count, "time") + " " + name);
+    }
+}
