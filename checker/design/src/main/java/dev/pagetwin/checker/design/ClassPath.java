@@ -22,13 +22,17 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The class path of a user's design. */
+/**
+ * Helpers for the class path of a user's design. They parse the text of {@code --classpath}, list the entries of a
+ * class loader, and pack a class path into an archive that the driver of a cluster sends to its workers.
+ */
 public final class ClassPath {
     private ClassPath() {}
 
     /**
      * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
-     * directory, and missing entries are ignored. If all are missing they are kept, so that loading names the first.
+     * directory, and missing entries are ignored. If all entries are missing they are kept, so that the error at
+     * loading can name the first.
      *
      * @throws BadInput if a directory cannot be listed, or if all entries are wildcards that match no jar
      */
@@ -90,8 +94,8 @@ public final class ClassPath {
     }
 
     /**
-     * Packs the jars and the class files of the directories into one archive, each under its position. A directory may
-     * be the user's home, so its other files stay here.
+     * Packs a class path into one zip archive. The entry at position n becomes {@code n.jar}, or the directory
+     * {@code n/}. Only class files are taken from a directory, since it may be the user's home.
      *
      * @throws BadInput if an entry cannot be read
      */

@@ -26,16 +26,27 @@ import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs javac in this process. Only this class needs a JDK. */
+/**
+ * Compiles a design's source file with javac, in this process. javac also compiles the other sources that the file
+ * refers to, which {@link SourceTree} finds for it. This is the only class that needs a JDK, and not just a Java
+ * runtime.
+ */
 final class DesignCompiler {
-    /** Reports need line numbers. A source wins over a class of the same name on the class path, which may be stale. */
+    /**
+     * javac's options. {@code -g} keeps the line numbers that reports need. {@code -Xprefer:source} prefers a source to
+     * a class of the same name on the class path, which may be stale.
+     */
     private static final List<String> OPTIONS = List.of("-g", "-proc:none", "-nowarn", "-Xprefer:source");
 
     private DesignCompiler() {}
 
     /**
-     * Compiles a file into the directory {@code classes}, and returns the full name of its class. {@code directory} is
-     * where the file really is.
+     * Compiles a file, and returns the full name of its class.
+     *
+     * @param directory the file's directory, after following symbolic links
+     * @param libraries the user's class path
+     * @param classes the directory for the class files
+     * @param searched gets each directory in which javac looks for sources
      */
     static String compile(Path file, Path directory, List<Path> libraries, Path classes, Consumer<Path> searched) {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
@@ -77,7 +88,7 @@ final class DesignCompiler {
         }
     }
 
-    /** Syntax errors are left to the compilation that follows. */
+    /** Parses the file to find its package. Syntax errors are ignored here, since the real compilation reports them. */
     private static String packageOf(JavacTask task) throws IOException {
         for (CompilationUnitTree unit : task.parse()) {
             ExpressionTree name = unit.getPackageName();
@@ -111,6 +122,10 @@ final class DesignCompiler {
             this.searched = searched;
         }
 
+        /**
+         * The root of the source tree, such as {@code src} for {@code src/com/arm} and the package {@code com.arm}.
+         * Null if the directories are not named after the package.
+         */
         private static @Nullable Path rootAbove(Path directory, String packageName) {
             if (packageName.isEmpty()) {
                 return directory;

@@ -33,7 +33,7 @@ final class DesignConstructors {
     /**
      * A constructor with its arguments.
      *
-     * @param text the arguments in their one spelling, such as {@code (8,true)}; empty if there are none
+     * @param text the arguments in canonical form, such as {@code (8,true)}; empty if there are none
      */
     record Call(Constructor<?> constructor, List<Object> arguments, String text) {}
 
@@ -86,6 +86,10 @@ final class DesignConstructors {
                 + " constructors take these parameters; keep only one of " + signatures);
     }
 
+    /**
+     * Splits the parameters of a name such as {@code Pool(8, true)} into their texts, ignoring spaces around the
+     * punctuation.
+     */
     private static List<String> split(String name) throws DesignException {
         String list = DesignParameters.in(name).replaceAll(" *([(,)]) *", "$1");
         if (list.isEmpty() || list.equals("()")) {
@@ -140,6 +144,7 @@ final class DesignConstructors {
         return byName;
     }
 
+    /** Describes a constructor's parameters for a message, such as {@code (int,EAGER|LAZY)}. */
     private static String signature(Constructor<?> constructor) {
         StringJoiner types = new StringJoiner(",", "(", ")");
         for (Class<?> type : constructor.getParameterTypes()) {

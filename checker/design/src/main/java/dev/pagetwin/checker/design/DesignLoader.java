@@ -19,15 +19,19 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Loads a design and all that it uses. Whether a class is on the design's class path or on the parent's makes no
- * difference, so a test and the command line treat it alike:
+ * The class loader of a user's design and of everything that the design uses. It sorts classes into four groups:
  *
  * <ul>
- *   <li>The JDK, pagetwin, logging frameworks and test tools run unchanged.
- *   <li>Every other class is defined anew, with assertions on, and rewritten by {@link GuardWriter}.
- *   <li>Among those, reports name and count only the lines of the design's {@linkplain #isOwn own} classes. The rest
- *       are libraries.
+ *   <li>Shared classes, those of the JDK and of pagetwin, come from the parent loader.
+ *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
+ *   <li>The design's {@linkplain #isOwn own} classes are defined anew by this loader, with assertions on. They get
+ *       probes for line coverage, and the guards of {@link GuardWriter}. Reports name only their lines.
+ *   <li>All other classes are libraries. A second loader defines them anew, with assertions and guards but without
+ *       probes.
  * </ul>
+ *
+ * <p>The group does not depend on whether a class is on the design's class path or on the parent's. So a JUnit test and
+ * the command line treat a design alike.
  */
 final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** The packages whose objects pagetwin must recognise, even if the design's class path has them too. */
@@ -54,6 +58,10 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     /** The lines of the design's own classes that may take an identity hash code. */
     final Set<String> identityHashes = new ConcurrentSkipListSet<>();
 
+    /** Captures up to two leading parts of a class's package, such as {@code com.arm.} of {@code com.arm.mte.Pool}. */
+    private static final String ORGANISATION = "^((?:[^.]+\\.){0,2}).*";
+
+    /** The full name of the design's class. */
     private final String design;
     private final ClassLoader parent;
     private final URLClassLoader tools;
@@ -115,20 +123,26 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /**
-     * Whether a class is in a directory, has a package that begins like the design's, or uses pagetwin. A package
-     * cannot be split between loaders, so its first class decides.
+     * Whether a class is the user's own, and not a library's. That is a guess: the class lies in a directory and not in
+     * a jar, or its package begins like the design's, or it refers to pagetwin. A package cannot be split between two
+     * loaders, so the first class that is asked about decides for its whole package.
      */
     private boolean isOwn(String name, URL file) {
         return ownByPackage.computeIfAbsent(
                 name.substring(0, name.lastIndexOf('.') + 1),
                 packageName -> isInDirectory(file)
                         || beginsLikeDesign(packageName)
-                        || new String(read(file), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/"));
+                        || refersToPagetwin(file));
+    }
+
+    /** A class file has the names of all classes that it uses as plain text. */
+    private static boolean refersToPagetwin(URL classFile) {
+        return new String(read(classFile), StandardCharsets.ISO_8859_1).contains("dev/pagetwin/");
     }
 
     /** Compares the first two parts of the design's package, such as {@code com.arm.}. */
     private boolean beginsLikeDesign(String packageName) {
-        String organisation = design.replaceFirst("^((?:[^.]+\\.){0,2}).*", "$1");
+        String organisation = design.replaceFirst(ORGANISATION, "$1");
         return organisation.isEmpty() ? packageName.isEmpty() : packageName.startsWith(organisation);
     }
 
@@ -202,7 +216,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
     }
 
-    /** A class that cannot be guarded must not run. */
+    /** Adds the guards to a class file. If that fails, the class is rejected, since it must not run unguarded. */
     private static byte[] guarded(String name, byte[] code, ClassLoader loader, Consumer<String> identityHashes) {
         try {
             return GuardWriter.rewrite(code, loader, identityHashes);
@@ -211,7 +225,10 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
         }
     }
 
-    /** Defines the classes of libraries, so that its name marks their stack frames and objects. */
+    /**
+     * Defines the classes of libraries. They have a loader of their own so that its name tells their stack frames and
+     * objects from the user's.
+     */
     private static final class LibraryLoader extends ClassLoader {
         static {
             registerAsParallelCapable();

@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * A design that was given as a Java file, and is compiled into a temporary directory. That is deleted when the JVM
- * ends, if not before.
+ * A design that the user has given as a Java source file, after it was compiled. The classes lie in a temporary
+ * directory, which is deleted by {@link #discard}, or else when the JVM ends.
  *
  * @param file the absolute path of the Java file
  * @param className the full name of the class that the file is named after
@@ -25,11 +25,13 @@ import java.util.regex.Pattern;
  * @param directories where the compiler has looked for sources, beginning with the file's own directory
  */
 public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
+    /** Matches a path that ends in {@code .java}, optionally followed by parameters in parentheses. */
     private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
     private static final Pattern FILE_OF_CLASS =
             Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
     private static final String SUFFIX = ".java";
 
+    /** The temporary directories that are not deleted yet. */
     private static final Set<Path> TEMPORARY = ConcurrentHashMap.newKeySet();
 
     static {
@@ -63,7 +65,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     }
 
     /**
-     * Rejects what no edit of the file can mend.
+     * Checks for the problems that no edit of the file's contents could fix.
      *
      * @throws BadInput if the file is missing, its name is not that of a class, or this Java has no compiler
      */

@@ -19,7 +19,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class MissingClass {
     private MissingClass() {}
 
-    /** The rest of the error line: a damaged jar, a source that is not compiled, or a class with a similar name. */
+    /**
+     * Returns the most helpful reason, as the end of an error message. In this order, it looks for a damaged jar, an
+     * entry that points into the class's package, the class in another package, its uncompiled source, and a class with
+     * a similar name.
+     */
     static String explain(String className, List<Path> classpath) {
         List<String> classes = new ArrayList<>();
         for (Path entry : classpath) {
@@ -56,6 +60,7 @@ final class MissingClass {
         return classpath.isEmpty() ? problem + "; see --classpath" : problem;
     }
 
+    /** Whether the entry points too deep, such as {@code classes/com} for the class {@code com.arm.Pool}. */
     private static boolean isInsidePackage(Path entry, String className) {
         Path classFile = Path.of(className.replace('.', '/') + ".class");
         return Files.isDirectory(entry)
@@ -98,7 +103,7 @@ final class MissingClass {
         return className.replaceFirst(".*[.$]", "");
     }
 
-    /** A shell would expand the dollar sign of a nested class. */
+    /** Quotes the name of a nested class, since a shell would expand its dollar sign. */
     private static String quoted(String className) {
         return className.contains("$") ? "'" + className + "'" : className;
     }

@@ -14,9 +14,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs counterexamples once before a design is loaded for its verdict. Loading calls the hooks thousands of times, to
- * learn where the design keeps tags. Without this, a breakpoint in a hook would stop there, and not in the steps of the
- * file.
+ * Replays counterexamples once in advance, for the sake of a user with a debugger.
+ *
+ * <p>Loading a design calls its hooks thousands of times, to learn where it keeps tags. A breakpoint in a hook would
+ * stop in those calls, and not in the steps of the counterexample. So the files first run on a copy of the design that
+ * was loaded without those calls.
  */
 public final class Rehearsal {
     /** Loads a design by {@link UserDesign#uninspected}. */
@@ -28,7 +30,7 @@ public final class Rehearsal {
 
     private Rehearsal() {}
 
-    /** Decides nothing: the replay that follows meets each failure and each error again, and reports it. */
+    /** Replays the files, and ignores the results. The real replay follows, and reports each failure and error. */
     public static void of(Loader design, List<Path> files) {
         try {
             Replays replays = new Replays(design.load(), Compare.REFINEMENT);

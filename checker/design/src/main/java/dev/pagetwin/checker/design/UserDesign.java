@@ -48,9 +48,31 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A user-supplied {@link DesignHooks} class, run with the reference's core mm code. */
+/**
+ * A design that a user has written as a Java class. The class implements one or more of {@link ArchHooks},
+ * {@link PageTableHooks} and {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference
+ * implementation.
+ *
+ * <p>The static methods load a design in three steps:
+ *
+ * <ol>
+ *   <li>A new {@link DesignLoader} loads the class. It rewrites the bytecode to detect hangs, check locks and measure
+ *       line coverage. A class that a JUnit test has already loaded is therefore loaded a second time.
+ *   <li>{@link DesignConstructors} finds the constructor for the parameters in the design's name.
+ *   <li>The {@link Inspector} runs the design on some workloads, to learn how to find its leaks.
+ * </ol>
+ *
+ * <p>Each {@link #boot} then creates a new instance of the class, in a new kernel.
+ */
 public final class UserDesign implements Design {
-    private final DesignConstructors.Call call;
+    /** Matches the name and descriptor of the JDK's trylock methods. */
+    private static final String TRYLOCK_METHODS = "try(Read|Write)?Lock\\(.*";
+
+    /** Matches the name and descriptor of the service that tells the CPU's break-before-make level. */
+    private static final String BBM_LEVEL_METHOD = "bbmLevel\\(\\)I";
+
+    /** The constructor and the arguments with which each instance is created. */
+    private final DesignConstructors.Call constructorCall;
     private final DesignLoader loader;
     private final TestStatics testStatics;
     private final List<Path> classpath;
@@ -59,6 +81,8 @@ public final class UserDesign implements Design {
     private final boolean savesAtUnmap;
     private final boolean scrubs;
     private final boolean triesLocks;
+
+    /** Whether the design's code asks for the CPU's break-before-make level, and so must be tested on every CPU. */
     private final boolean asksForBbmLevel;
     private final LineCoverage lineCoverage;
 
@@ -66,29 +90,29 @@ public final class UserDesign implements Design {
     private final DesignHooks sample;
 
     private UserDesign(
-            DesignConstructors.Call call,
+            DesignConstructors.Call constructorCall,
             List<Path> classpath,
             @Nullable DesignSource source,
             DesignLoader loader,
-            @Nullable ClassLoader test,
+            @Nullable ClassLoader testLoader,
             boolean learnsLeaks)
             throws DesignException {
         this.classpath = List.copyOf(classpath);
         this.source = source;
-        this.call = call;
-        this.sample = make(call);
+        this.constructorCall = constructorCall;
+        this.sample = instantiate(constructorCall);
         this.loader = loader;
         this.savesAtUnmap = sample instanceof ArchHooks hooks && hooks.savesAtUnmap();
         this.scrubs = sample instanceof ArchHooks hooks && hooks.scrubs();
-        this.triesLocks = loader.lineCoverage().mayCall("try(Read|Write)?Lock\\(.*");
-        this.asksForBbmLevel = loader.lineCoverage().mayCall("bbmLevel\\(\\)I");
+        this.triesLocks = loader.lineCoverage().mayCall(TRYLOCK_METHODS);
+        this.asksForBbmLevel = loader.lineCoverage().mayCall(BBM_LEVEL_METHOD);
         this.inspector = new Inspector(
-                () -> makeAgain(call), loader.loaded, learnsLeaks, triesLocks, leakCheckOf(sample.getClass(), loader));
-        this.testStatics = test == null
+                () -> instantiateOrReject(constructorCall), loader.loaded, learnsLeaks, triesLocks, leakCheckOf(sample.getClass(), loader));
+        this.testStatics = testLoader == null
                 ? TestStatics.NONE
                 : TestStatics.of(
                         StaticReads.of(sample.getClass().getName(), loader::ownClassFile),
-                        test,
+                        testLoader,
                         loader.fresh(),
                         loader.loaded);
         testStatics.check();
@@ -122,14 +146,15 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Loads a design without calling its hooks. Leaks in its fields then go unnoticed, so it must not get a verdict.
+     * Loads a design without the inspector's workloads, so that no hook is called yet. Leaks in its fields then go
+     * unnoticed, so the result must not be used for a verdict. See {@link Rehearsal}.
      *
-     * @param test the loader in which a test has the design's classes already, or null
+     * @param testLoader the loader in which a test has the design's classes already, or null
      * @throws DesignException as {@link #load} does
      */
-    public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader test)
+    public static UserDesign uninspected(String name, List<Path> classpath, @Nullable ClassLoader testLoader)
             throws DesignException {
-        return load(name, classpath, /* source= */ null, test, /* learnsLeaks= */ false);
+        return load(name, classpath, /* source= */ null, testLoader, /* learnsLeaks= */ false);
     }
 
     /**
@@ -138,21 +163,21 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
-        return uninspected(type.getName() + DesignConstructors.format(type, parameters), placeOf(type), loaderOf(type));
+        return uninspected(type.getName() + DesignConstructors.format(type, parameters), classpathOf(type), loaderOf(type));
     }
 
-    /** @param test the loader in which a test has the design's classes already, or null */
+    /** @param testLoader the loader in which a test has the design's classes already, or null */
     private static UserDesign load(
             String name,
             List<Path> classpath,
             @Nullable DesignSource source,
-            @Nullable ClassLoader test,
+            @Nullable ClassLoader testLoader,
             boolean learnsLeaks)
             throws DesignException {
         String className = DesignParameters.strip(name);
         // The loader stays open: the design may load more of its classes at any step.
         DesignLoader loader =
-                new DesignLoader(className, urls(classpath), test != null ? test : loaderOf(UserDesign.class));
+                new DesignLoader(className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));
         loader.lineCoverage().prepare(className, loader::ownClassFile);
         DesignOutput.intercept();
         Class<?> type;
@@ -172,7 +197,7 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            return new UserDesign(DesignConstructors.bind(type, name), classpath, source, loader, test, learnsLeaks);
+            return new UserDesign(DesignConstructors.bind(type, name), classpath, source, loader, testLoader, learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -180,7 +205,10 @@ public final class UserDesign implements Design {
         }
     }
 
-    /** A design may inherit its {@code leakedTags} from one of pagetwin's classes. */
+    /**
+     * Analyses the design's {@code leakedTags}. All superclasses are searched, since the design may inherit that method
+     * from one of pagetwin's classes.
+     */
     private static LeakCheckCode leakCheckOf(Class<?> design, DesignLoader loader) {
         Set<String> superclasses = new HashSet<>();
         for (Class<?> type = design; type != null; type = type.getSuperclass()) {
@@ -195,7 +223,7 @@ public final class UserDesign implements Design {
         return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
     }
 
-    /** A class that was compiled for an earlier version may lack a hook. */
+    /** Rejects a class that lacks a required hook, as one that was compiled for an earlier version of pagetwin may. */
     private static void requireHooks(Class<?> type) throws DesignException {
         for (Method hook : type.getMethods()) {
             if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
@@ -205,6 +233,7 @@ public final class UserDesign implements Design {
         }
     }
 
+    /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
     private static DesignException unloadable(String name, Throwable e) {
         Throwable failure = Thrown.caught(e);
         if (Thrown.place(failure) == null && !(failure instanceof LinkageError)) {
@@ -224,11 +253,11 @@ public final class UserDesign implements Design {
      */
     public static UserDesign of(Class<?> type, List<?> parameters) throws DesignException {
         String name = type.getName() + DesignConstructors.format(type, parameters);
-        return load(name, placeOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
+        return load(name, classpathOf(type), /* source= */ null, loaderOf(type), /* learnsLeaks= */ true);
     }
 
     /** The jar or directory that has a class, if that is known. */
-    private static List<Path> placeOf(Class<?> type) throws DesignException {
+    private static List<Path> classpathOf(Class<?> type) throws DesignException {
         CodeSource source = type.getProtectionDomain().getCodeSource();
         URL place = source == null ? null : source.getLocation();
         try {
@@ -249,7 +278,7 @@ public final class UserDesign implements Design {
 
     /** The full name of the class with its parameters, as {@link #load} takes it. */
     public String fullName() {
-        return className() + call.text();
+        return className() + constructorCall.text();
     }
 
     /**
@@ -309,11 +338,11 @@ public final class UserDesign implements Design {
         return urls.toArray(URL[]::new);
     }
 
-    private static DesignHooks make(DesignConstructors.Call call) throws DesignException {
-        String name = call.constructor().getName() + call.text();
+    private static DesignHooks instantiate(DesignConstructors.Call constructorCall) throws DesignException {
+        String name = constructorCall.constructor().getName() + constructorCall.text();
         try {
             HangDetector.begin();
-            return (DesignHooks) call.constructor().newInstance(call.arguments().toArray());
+            return (DesignHooks) constructorCall.constructor().newInstance(constructorCall.arguments().toArray());
         } catch (InvocationTargetException e) {
             throw new DesignException(
                     "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));
@@ -334,7 +363,7 @@ public final class UserDesign implements Design {
 
     @Override
     public String name() {
-        return sample.getClass().getSimpleName() + call.text();
+        return sample.getClass().getSimpleName() + constructorCall.text();
     }
 
     /** Adjusts the swap configuration to when this design saves and zeroes tags. */
@@ -347,7 +376,7 @@ public final class UserDesign implements Design {
         return profile.withTagHandling(save, scrubs);
     }
 
-    /** The design's internal state is unknown. */
+    /** Returns false, since pagetwin cannot know how a user's design stores its tags. */
     @Override
     public boolean savesTagsBySlot() {
         return false;
@@ -374,9 +403,9 @@ public final class UserDesign implements Design {
             return "scrubs() needs tag storage for every page";
         }
         boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
-        if (sample instanceof ArchHooks
-                || sample instanceof PageTableHooks && bounds.cont() > 1
-                || sample instanceof TagStorageHooks && dynamicStorage) {
+        boolean runsPageTableHooks = sample instanceof PageTableHooks && bounds.cont() > 1;
+        boolean runsTagStorageHooks = sample instanceof TagStorageHooks && dynamicStorage;
+        if (sample instanceof ArchHooks || runsPageTableHooks || runsTagStorageHooks) {
             return null;
         }
         return sample instanceof PageTableHooks
@@ -437,7 +466,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Random numbers, clocks and threads are refused where they are used, so identity hash codes are the likely cause.
+     * Returns the error for a failure that does not repeat with the same steps. The message points to identity hash
+     * codes as the likely cause, since random numbers, clocks and threads are refused where they are used.
      */
     @Override
     public RuntimeException notRepeated() {
@@ -451,7 +481,7 @@ public final class UserDesign implements Design {
     /** @throws Unsupported if a field takes a new value after every swap-out */
     @Override
     public void checkFinite() {
-        String field = inspector.endlessField();
+        String field = inspector.findEndlessField();
         if (field != null) {
             throw new Unsupported(className() + "." + field
                     + ": has a new value after every swap-out, so the states never end; "
@@ -477,7 +507,7 @@ public final class UserDesign implements Design {
     Kernel boot(Bounds bounds, @Nullable HookRecorder recorder) {
         // A test may also set a field after the design was loaded.
         testStatics.check();
-        DesignHooks design = makeAgain(call);
+        DesignHooks design = instantiateOrReject(constructorCall);
         try {
             HangDetector.begin(Reference.geometry(bounds));
             return boot(bounds, design, recorder);
@@ -493,20 +523,22 @@ public final class UserDesign implements Design {
     }
 
     private Kernel boot(Bounds bounds, DesignHooks design, @Nullable HookRecorder recorder) {
+        // The kernel's objects that the design may refer to. A copy of the design's state must not include them.
         List<Object> services = new ArrayList<>();
-        DesignHooks called = recorder == null ? design : recorder.wrap(design, services::add);
-        Paths paths = Wiring.paths(called, design.getClass(), services::add);
+        DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
+        Paths paths = Wiring.paths(calledHooks, design.getClass(), services::add);
         Kernel kernel = Reference.bootWithStaleTags(
-                bounds, called instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
+                bounds, calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());
         inspector.attach(kernel, design, services);
         return kernel;
     }
 
-    private static DesignHooks makeAgain(DesignConstructors.Call call) {
+    /** Creates a further instance, for callers that cannot throw a checked exception. */
+    private static DesignHooks instantiateOrReject(DesignConstructors.Call constructorCall) {
         try {
-            return make(call);
+            return instantiate(constructorCall);
         } catch (DesignException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -65,7 +65,10 @@ final class UserOrigin implements DesignOrigin {
                 ClassFiles.digest(design.classpath()));
     }
 
-    /** With the name of one of our designs, the user's counterexample would replay on that design. */
+    /**
+     * Renames a user's design that has the name of a built-in one. Otherwise its counterexample would replay on the
+     * built-in design.
+     */
     @Override
     public String resolveNameClash(String name) {
         return "my-" + name;

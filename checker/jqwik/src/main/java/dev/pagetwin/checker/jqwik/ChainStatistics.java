@@ -275,7 +275,7 @@ final class ChainStatistics {
         }
     }
 
-    /** Says how much has run, as in "1,000 chains with 120,000 steps in 30 presets". */
+    /** Says how many runs and steps there were, and in how many presets. */
     private String summary() {
         return Phrases.count(presetOfEachRun.size(), unit) + " with " + Phrases.count(total().steps(), "step") + " in "
                 + Phrases.count(Set.copyOf(presetOfEachRun).size(), "preset");

@@ -4,9 +4,10 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Replaces some methods of a JDK type and its subtypes.
+ * A rule that intercepts a design's calls of some JDK methods, and runs other code in their place.
  *
- * @param methods matches a method's name, or its name and parameter descriptors, such as {@code wait(J)}
+ * @param type the class or interface that has the methods. The rule also covers its subtypes
+ * @param methods matches either a method's name, or its name and parameter descriptors, such as {@code wait(J)}
  */
 record CallGuard(Class<?> type, Pattern methods, Replacement replacement) {
     /** Runs in place of a call, and gives its result. */

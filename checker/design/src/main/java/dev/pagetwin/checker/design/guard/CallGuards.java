@@ -13,7 +13,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** All guards, and the methods that a design calls once {@link GuardWriter} has rewritten it. */
+/**
+ * The run-time side of the guards, which keep a user's design from ending the process, blocking, or depending on
+ * chance.
+ *
+ * <p>{@link #ALL} lists every {@link CallGuard}. {@link GuardWriter} and {@link CountingMethod} rewrite the design's
+ * bytecode so that it calls the public methods of this class. They name those methods in strings.
+ */
 public final class CallGuards {
     private static final List<CallGuard> EXITS = List.of(
             new CallGuard(System.class, "exit", call -> exit(call.name())),
@@ -25,13 +31,17 @@ public final class CallGuards {
 
     private CallGuards() {}
 
+    /** Fails the running hook, which has tried to end the process. */
     private static Object exit(String method) {
         throw HangDetector.fail("calls " + method + " in");
     }
 
     /**
-     * Links a call to the guard with this index in {@link #ALL}.
+     * The bootstrap method of the {@code invokedynamic} instruction that replaces a guarded call. The JVM calls it once
+     * for each such instruction. The result packs the arguments into an array and passes them to {@link Site#call}.
      *
+     * @param original the method that the design meant to call
+     * @param guard the index of the call's guard in {@link #ALL}
      * @param place the file and line of the call
      * @throws ReflectiveOperationException if pagetwin's own classes are damaged
      */
@@ -45,6 +55,7 @@ public final class CallGuards {
         return new ConstantCallSite(MethodHandles.explicitCastArguments(guarded, type));
     }
 
+    /** One guarded call in the design's code. {@link #link} finds the method {@code call} by its name. */
     private record Site(CallGuard guard, MethodHandleInfo method, MethodHandle original, String place) {
         @Nullable
         Object call(Object[] arguments) throws Throwable {
@@ -77,8 +88,8 @@ public final class CallGuards {
     }
 
     /**
-     * Called at the start of a catch block. A design may handle its own exceptions, but not what would be a kernel's
-     * oops.
+     * Called at the start of a catch block. A design may handle its own exceptions. It may not swallow what would be an
+     * oops in a kernel: a failed assertion, a JVM error such as a stack overflow, or the misuse of a kernel service.
      *
      * @throws RuntimeException or an error, if the design may not catch it
      */
@@ -88,6 +99,7 @@ public final class CallGuards {
         }
     }
 
+    /** Whether pagetwin's implementation has thrown this to reject a call by the design. */
     private static boolean isMisuseOfService(Throwable thrown) {
         return (thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)
                 && Stream.of(thrown.getStackTrace())

@@ -9,10 +9,20 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Reports a method's returns, backward jumps and new arrays to the {@link HangDetector}, and guards its catch blocks.
+ * Rewrites one method of a design so that the {@link HangDetector} can abort it. The detector gives each step a budget
+ * of work, and the inserted calls use it up:
+ *
+ * <ul>
+ *   <li>Each backward jump and each return counts once, which ends endless loops and runaway recursion.
+ *   <li>Each new array counts by its length.
+ * </ul>
+ *
+ * <p>Each catch block also gets a call of {@link CallGuards#beforeCatch}, so that the design cannot swallow a fatal
+ * error.
  */
 final class CountingMethod extends MethodVisitor {
-    private final Set<Label> behind = new HashSet<>();
+    /** The labels before the current instruction. A jump to one of them goes backward. */
+    private final Set<Label> visitedLabels = new HashSet<>();
     private final Set<Label> catchBlocks = new HashSet<>();
     private boolean atCatchBlock;
 
@@ -20,12 +30,15 @@ final class CountingMethod extends MethodVisitor {
         super(Opcodes.ASM9, to);
     }
 
-    private void call(Class<?> owner, String name, String descriptor) {
+    private void emitStaticCall(Class<?> owner, String name, String descriptor) {
         super.visitMethodInsn(
                 Opcodes.INVOKESTATIC, Type.getInternalName(owner), name, descriptor, /* isInterface= */ false);
     }
 
-    /** A handler without a type is a finally block or releases a monitor, and must run. */
+    /**
+     * Notes where a catch block starts. A handler without a type is left alone: it is a finally block or releases a
+     * monitor, and must always run.
+     */
     @Override
     public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
         if (type != null) {
@@ -36,7 +49,7 @@ final class CountingMethod extends MethodVisitor {
 
     @Override
     public void visitLabel(Label label) {
-        behind.add(label);
+        visitedLabels.add(label);
         atCatchBlock = catchBlocks.contains(label);
         super.visitLabel(label);
     }
@@ -48,14 +61,14 @@ final class CountingMethod extends MethodVisitor {
         if (atCatchBlock) {
             atCatchBlock = false;
             super.visitInsn(Opcodes.DUP);
-            call(CallGuards.class, "beforeCatch", "(Ljava/lang/Throwable;)V");
+            emitStaticCall(CallGuards.class, "beforeCatch", "(Ljava/lang/Throwable;)V");
         }
     }
 
     @Override
     public void visitJumpInsn(int opcode, Label to) {
-        if (behind.contains(to)) {
-            call(HangDetector.class, "count", "()V");
+        if (visitedLabels.contains(to)) {
+            emitStaticCall(HangDetector.class, "count", "()V");
         }
         super.visitJumpInsn(opcode, to);
     }
@@ -63,7 +76,7 @@ final class CountingMethod extends MethodVisitor {
     @Override
     public void visitInsn(int opcode) {
         if (opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN) {
-            call(HangDetector.class, "count", "()V");
+            emitStaticCall(HangDetector.class, "count", "()V");
         }
         super.visitInsn(opcode);
     }
@@ -84,8 +97,9 @@ final class CountingMethod extends MethodVisitor {
         super.visitTypeInsn(opcode, type);
     }
 
+    /** Reports the length of the array that is about to be created, which is on top of the stack. */
     private void countElements() {
         super.visitInsn(Opcodes.DUP);
-        call(HangDetector.class, "allocate", "(I)V");
+        emitStaticCall(HangDetector.class, "allocate", "(I)V");
     }
 }

@@ -8,8 +8,11 @@ import java.nio.charset.Charset;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Drops what a design prints, since a search runs each hook millions of times. {@link #show} repeats the steps of a
- * report with their output. The stack tells who prints, so a logger or {@code printStackTrace} is covered too.
+ * Suppresses what a design prints, since a search runs each hook millions of times. For a report, {@link #show} repeats
+ * the failing steps and lets their output through.
+ *
+ * <p>The class replaces {@code System.out} and {@code System.err}. A write counts as the design's if one of the
+ * design's methods is on the stack, so output through a logger or {@code printStackTrace} is covered too.
  */
 public final class DesignOutput {
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
@@ -17,6 +20,7 @@ public final class DesignOutput {
     /** A hook that prints in an endless loop must not flood the terminal. */
     private static final int MAX_BYTES = 1 << 20;
 
+    /** Collects the design's output while this thread is in {@link #show}; null otherwise. */
     private static final ThreadLocal<@Nullable ByteArrayOutputStream> RECORDING = new ThreadLocal<>();
     private static volatile boolean anyDesignPrints;
 
@@ -56,7 +60,7 @@ public final class DesignOutput {
 
     /** A {@code PrintStream} sends all text through its two {@code write} methods. */
     private static final class Filtered extends PrintStream {
-        /** A write takes as long as many loop iterations. */
+        /** What a write takes from the hang detector's budget, counted in loop iterations. */
         private static final int COST = 20;
 
         Filtered(PrintStream original) {

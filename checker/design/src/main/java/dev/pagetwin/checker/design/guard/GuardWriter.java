@@ -19,11 +19,23 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one class of a design: counts its work, reports its monitors, and sends its calls of some JDK methods to
- * {@link CallGuards}.
+ * Rewrites one class file of a design or its libraries, with the ASM library. Each method passes through three
+ * visitors:
+ *
+ * <ol>
+ *   <li>{@link GuardingMethod} replaces each call that has a {@link CallGuard} by an {@code invokedynamic}, which
+ *       {@link CallGuards#link} connects to the guard. It also inserts a refusal before {@code new Random()},
+ *       {@code System.in} and the like.
+ *   <li>{@link LockingMethod} reports monitors to the lock checks. Libraries skip this visitor.
+ *   <li>{@link CountingMethod} counts the method's work, to detect hangs.
+ * </ol>
+ *
+ * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and gets only the last of these.
  */
 public final class GuardWriter extends ClassVisitor {
     private static final String GUARDS = Type.getInternalName(CallGuards.class);
+
+    /** The bootstrap method {@link CallGuards#link}. */
     private static final Handle LINK = new Handle(
             Opcodes.H_INVOKESTATIC,
             GUARDS,
@@ -39,16 +51,24 @@ public final class GuardWriter extends ClassVisitor {
                     .toMethodDescriptorString(),
             /* isInterface= */ false);
 
+    /**
+     * The methods that may return an identity hash code. Their calls are allowed, but are noted as suspects in case a
+     * failure does not repeat.
+     */
     private static final Set<String> IDENTITY_HASHES =
             Set.of("java/lang/System.identityHashCode", "java/lang/Object.hashCode");
+    /** The position of the major version in a class file. */
     private static final int MAJOR_VERSION_OFFSET = 6;
+
+    /** The index of the lambda's body among the bootstrap arguments of {@code LambdaMetafactory}. */
+    private static final int LAMBDA_BODY = 1;
 
     private final ClassReader original;
     private final GuardFinder guards;
     private final Consumer<String> identityHashes;
     private final boolean inLibrary;
     private String sourceFile;
-    private int lambdas;
+    private int addedLambdas;
 
     private GuardWriter(ClassReader original, ClassWriter to, ClassLoader loader, Consumer<String> identityHashes) {
         super(Opcodes.ASM9, to);
@@ -85,14 +105,17 @@ public final class GuardWriter extends ClassVisitor {
         if (!hasInvokeDynamic) {
             return counting;
         }
-        // A library's monitors are its own matter.
+        // The lock checks cover only the user's monitors, not those inside a library.
         MethodVisitor locking = inLibrary
                 ? counting
                 : new LockingMethod(counting, original.getClassName(), sourceFile, access, name, descriptor);
         return new GuardingMethod(locking, name);
     }
 
-    /** The descriptor of a static method that can stand for a method or a constructor. */
+    /**
+     * The descriptor of a static method that can stand for the given one. An instance method gets its receiver as the
+     * first parameter, and a constructor returns the new object.
+     */
     private static String staticDescriptor(Handle method, Type receiver) {
         return switch (method.getTag()) {
             case Opcodes.H_INVOKESTATIC -> method.getDesc();
@@ -114,6 +137,7 @@ public final class GuardWriter extends ClassVisitor {
         return Refusals.message("new " + owner.substring(owner.lastIndexOf('/') + 1) + "()", needed);
     }
 
+    /** Redirects the guarded calls of one method. See the comment of the outer class. */
     private final class GuardingMethod extends MethodVisitor {
         private final String methodName;
         private int line;
@@ -132,7 +156,7 @@ public final class GuardWriter extends ClassVisitor {
         @Override
         public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
             if (owner.equals("java/lang/System") && name.equals("in")) {
-                refuse(Refusals.STANDARD_INPUT);
+                emitRefusal(Refusals.STANDARD_INPUT);
             }
             super.visitFieldInsn(opcode, owner, name, descriptor);
         }
@@ -153,22 +177,23 @@ public final class GuardWriter extends ClassVisitor {
             }
             String refusal = refusal(method);
             if (refusal != null) {
-                refuse(refusal);
+                emitRefusal(refusal);
             } else if (IDENTITY_HASHES.contains(owner + "." + name)) {
                 identityHashes.accept(sourceFile + ":" + line);
             } else if (owner.equals("java/lang/reflect/Method") && name.equals("invoke")) {
-                // Copies the Method from below its two arguments. The call itself stays, as it checks its caller's
-                // access.
-                super.visitInsn(Opcodes.DUP2_X1);
-                super.visitInsn(Opcodes.POP2);
-                super.visitInsn(Opcodes.DUP_X2);
-                callGuards("beforeInvoke", "(Ljava/lang/reflect/Method;)V");
+                // Method.invoke checks its caller's access, so the call must stay here. Pass a copy of the Method to
+                // the guard first. The stack starts as: method, target, arguments.
+                super.visitInsn(Opcodes.DUP2_X1); // target, arguments, method, target, arguments
+                super.visitInsn(Opcodes.POP2); // target, arguments, method
+                super.visitInsn(Opcodes.DUP_X2); // method, target, arguments, method
+                emitCallOfGuards("beforeInvoke", "(Ljava/lang/reflect/Method;)V");
             }
             super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
         }
 
         /**
-         * A library may note when it was loaded, as Guava does to salt a hash function. That is constant in a process.
+         * Whether a library's static initialiser reads the clock, as Guava does to salt a hash function. That is
+         * allowed, since the value stays constant afterwards.
          */
         private boolean readsLoadTime(Handle method) {
             return inLibrary
@@ -177,32 +202,39 @@ public final class GuardWriter extends ClassVisitor {
                     && method.getName().matches("nanoTime|currentTimeMillis");
         }
 
-        private void refuse(String message) {
+        private void emitRefusal(String message) {
             super.visitLdcInsn(message);
-            callGuards("refuse", "(Ljava/lang/String;)V");
+            emitCallOfGuards("refuse", "(Ljava/lang/String;)V");
         }
 
-        private void callGuards(String name, String descriptor) {
+        private void emitCallOfGuards(String name, String descriptor) {
             super.visitMethodInsn(Opcodes.INVOKESTATIC, GUARDS, name, descriptor, /* isInterface= */ false);
         }
 
-        /** Turns a reference to a guarded method into a lambda, whose call is then guarded like any other. */
+        /**
+         * Turns a method reference such as {@code Math::random} into a lambda, whose call is then guarded like any
+         * other.
+         */
         @Override
         public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... constants) {
             Object[] changed = constants.clone();
             if (bootstrap.getOwner().equals("java/lang/invoke/LambdaMetafactory")
-                    && constants[1] instanceof Handle method
+                    && constants[LAMBDA_BODY] instanceof Handle method
                     && (guards.find(method).isPresent() || refusal(method) != null)) {
                 Type[] captured = Type.getArgumentTypes(descriptor);
                 Type receiver = captured.length > 0 ? captured[0] : Type.getObjectType(method.getOwner());
-                changed[1] = addLambda(method, staticDescriptor(method, receiver));
+                changed[LAMBDA_BODY] = addLambda(method, staticDescriptor(method, receiver));
             }
             super.visitInvokeDynamicInsn(name, descriptor, bootstrap, changed);
         }
 
+        /**
+         * Adds a static method to the class that only calls the given method or constructor, and returns its handle.
+         * The new method passes through the same visitors as all others.
+         */
         @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
         private Handle addLambda(Handle method, String descriptor) {
-            String name = "lambda$" + methodName.replaceAll("[<>]", "") + "$guarded" + lambdas++;
+            String name = "lambda$" + methodName.replaceAll("[<>]", "") + "$guarded" + addedLambdas++;
             MethodVisitor body = visitMethod(
                     Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC, name, descriptor, null, null);
             Label start = new Label();

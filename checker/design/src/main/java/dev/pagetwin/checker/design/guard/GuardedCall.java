@@ -51,7 +51,10 @@ record GuardedCall(MethodHandleInfo method, MethodHandle original, List<Object> 
         return new GuardedCall(method, original, changed, place);
     }
 
-    /** Whether the call goes to the design's own implementation of the method, which is instrumented itself. */
+    /**
+     * Whether the call goes to the user's own implementation of the method, such as {@code lock()} of a lock class that
+     * the user wrote. That code is rewritten itself, and needs no guard.
+     */
     boolean isOverridden() throws NoSuchMethodException {
         int kind = method.getReferenceKind();
         Class<?> declaring = method.getDeclaringClass();

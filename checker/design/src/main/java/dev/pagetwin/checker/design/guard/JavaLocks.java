@@ -12,8 +12,15 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Applies the {@link LockRules} to one instance of a Java design. The design's rewritten classes call the static
- * methods, which do nothing outside a step: the checker's own queries are no kernel code.
+ * Tracks the locks that one instance of a Java design takes, and checks them against the {@link LockRules}: a hook must
+ * return with no lock held, and locks must be taken in one order.
+ *
+ * <p>The checker runs each step inside {@link #inStep}, which makes this object the current one of its thread. The
+ * design's rewritten code reports its locking to the static methods, which pass it on to the current object. Outside a
+ * step they do nothing, because the checker's own queries of the design do not stand for kernel code.
+ *
+ * <p>There are two kinds of lock: explicit ones from {@code java.util.concurrent}, and the monitors of
+ * {@code synchronized}. The exit from a monitor is not reported. Instead, the JVM is asked which are still held.
  */
 public final class JavaLocks implements StepGuard {
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
@@ -71,7 +78,7 @@ public final class JavaLocks implements StepGuard {
         }
     }
 
-    /** A monitor is also left by an exception, and the JVM knows whether it is still held. */
+    /** Forgets the monitors that this thread no longer holds. Asking the JVM also covers an exit by an exception. */
     private void dropExitedMonitors() {
         rules.releaseIf(taken -> taken.lock() instanceof Key key && key.monitor() && !Thread.holdsLock(key.object()));
     }
@@ -98,7 +105,12 @@ public final class JavaLocks implements StepGuard {
         return locks.rules.isBusy(new Taken(key, place, /* shared= */ false));
     }
 
-    /** Called when the design has taken a lock of the JDK. */
+    /**
+     * Called when the design has taken a lock of the JDK.
+     *
+     * @param shared whether the lock was taken for reading
+     * @param waits false for a trylock, which cannot deadlock
+     */
     public static void locked(Object lock, String place, boolean shared, boolean waits) {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
@@ -129,7 +141,8 @@ public final class JavaLocks implements StepGuard {
     }
 
     /**
-     * Called before a method returns that has the name of a hook. The JVM releases the monitors.
+     * Called before the return of a method that has the signature of a hook. Checks that no explicit lock is held,
+     * unless the design has called the method itself. Monitors do not matter, since the JVM releases them.
      *
      * @throws RuntimeException if the kernel has called the method, and a lock is held
      */
@@ -150,11 +163,12 @@ public final class JavaLocks implements StepGuard {
         return taken.lock() instanceof Key key && !key.monitor();
     }
 
+    /** Whether the stack has another of the user's methods besides the one that is returning. */
     private static boolean isCalledByDesign() {
-        return StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
+        long userFrames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.filter(frame -> Thrown.isForeign(frame.getDeclaringClass()))
-                                .limit(2)
-                                .count()
-                        == 2);
+                        .limit(2)
+                        .count());
+        return userFrames > 1;
     }
 }

@@ -11,7 +11,10 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/** Reports to {@link JavaLocks} the monitors that a method enters, and the returns of a hook. */
+/**
+ * Rewrites one method of a design so that it reports to {@link JavaLocks} each monitor that it enters. If the method is
+ * a hook, it also reports each return.
+ */
 final class LockingMethod extends MethodVisitor {
     /** The name and descriptor of each hook. */
     private static final Set<String> HOOKS = Stream.of(ArchHooks.class, PageTableHooks.class, TagStorageHooks.class)
@@ -35,7 +38,10 @@ final class LockingMethod extends MethodVisitor {
         this.isHook = HOOKS.contains(name + descriptor);
     }
 
-    /** The method's first line is not known yet, and its name says as much. */
+    /**
+     * Reports the monitor of a {@code synchronized} method: {@code this}, or the class if the method is static. No line
+     * number is known yet, so the place is the method's name.
+     */
     @Override
     public void visitCode() {
         super.visitCode();

@@ -6,8 +6,9 @@ import java.util.concurrent.locks.StampedLock;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The methods of the JDK's locks. {@link Waits} keeps them from blocking, and {@link JavaLocks} gets what they take and
- * release.
+ * The guards for the methods of the JDK's locks. Each guard makes the call without blocking (see {@link Waits}), and
+ * reports to {@link JavaLocks} what it has taken or released. A trylock fails if the test says that another CPU holds
+ * the lock.
  */
 final class Locks {
     static final List<CallGuard> GUARDS = List.of(
@@ -37,10 +38,14 @@ final class Locks {
         return result;
     }
 
-    /** A stamped lock has many methods, so its state before and after the call says what that has done. */
+    /**
+     * Guards any method of a stamped lock. There are many, so the lock's hold count before and after the call tells
+     * whether it has taken or released the lock.
+     */
     private static @Nullable Object changeStamped(GuardedCall call) throws Throwable {
         StampedLock lock = (StampedLock) call.receiver();
         if (call.method().getName().matches("try(Read|Write)Lock") && JavaLocks.isBusy(lock, call.place())) {
+            // A stamp of zero means that the try has failed.
             return 0L;
         }
         int holdsBefore = holds(lock);
@@ -57,7 +62,9 @@ final class Locks {
         return lock.isWriteLocked() ? 1 : lock.getReadLockCount();
     }
 
-    /** A try with a timeout ends too, so it cannot deadlock either. */
+    /**
+     * Whether the call would wait for ever for the lock. A try, even with a timeout, does not, and so cannot deadlock.
+     */
     private static boolean waits(GuardedCall call) {
         return !call.method().getName().startsWith("try");
     }

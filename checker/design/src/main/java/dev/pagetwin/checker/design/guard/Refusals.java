@@ -28,10 +28,12 @@ import java.util.random.RandomGeneratorFactory;
 import java.util.stream.BaseStream;
 
 /**
- * The JDK methods whose effect differs from run to run. The first call ends the test without a verdict. To wait until a
- * step does not repeat would leave the verdict to luck.
+ * The guards for the JDK methods whose effect differs from run to run: random numbers, clocks, threads and input. A
+ * design must be deterministic, or its counterexamples would not replay. So the first such call ends the test without a
+ * verdict, and the message says what to use instead.
  */
 final class Refusals {
+    // What the design should use instead. Each text completes "the design ... needs".
     private static final String SEED = "a Random with a fixed seed";
     private static final String COUNTER = "a counter in place of the clock";
     private static final String ONE_THREAD = "to do all work in the hook's own thread";

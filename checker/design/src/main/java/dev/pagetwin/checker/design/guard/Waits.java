@@ -27,36 +27,49 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The JDK's blocking methods. A design has one thread, so nothing can end a wait: a call that would block is a hang, or
- * times out. No real time passes.
+ * The guards for the JDK's blocking methods. A design runs in one thread, so nothing could ever end a wait. A call that
+ * can return at once is made as usual. For any other, no real time passes:
+ *
+ * <ul>
+ *   <li>Without a timeout, the call is reported as a hang.
+ *   <li>With a timeout, it times out at once. A sleep likewise returns at once.
+ * </ul>
+ *
+ * <p>The patterns match a method's name, or its name and parameter descriptors. In a descriptor, {@code I} is an int,
+ * and {@code J} is a long, which here is always a timeout.
  */
 final class Waits {
     /** A longer wait counts as endless, as it does for the kernel's hung task detector. */
     private static final long HUNG_SECONDS = 120;
 
-    /** The budget that a pause takes, so that a loop of pauses ends soon. */
+    /** What a pause takes from the hang detector's budget, so that an endless loop of pauses is detected soon. */
     private static final int PAUSE_COST = 100;
 
-    /** How often a shared lock must be seen held while no hook runs. A hook may take it between two looks. */
-    private static final int ABANDONED_SAMPLES = 100;
+    /**
+     * How often a static lock must be seen held while no thread runs a hook, before it counts as abandoned. Once is not
+     * enough, since a hook may start or end between the look at the lock and the look at the threads.
+     */
+    private static final int IDLE_SAMPLES_UNTIL_ABANDONED = 100;
+
+    private static final int SAMPLE_MILLIS = 10;
 
     static final List<CallGuard> GUARDS = List.of(
-            until(
+            blocksUnless(
                     Semaphore.class,
                     "acquire.*|tryAcquire\\(I?J.*",
                     (semaphore, call) -> semaphore.availablePermits() >= call.count()),
             new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", Waits::acquire),
-            until(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
-            until(CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
-            until(Phaser.class, "arriveAndAwaitAdvance", (phaser, call) -> phaser.getUnarrivedParties() <= 1),
-            until(
+            blocksUnless(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
+            blocksUnless(CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
+            blocksUnless(Phaser.class, "arriveAndAwaitAdvance", (phaser, call) -> phaser.getUnarrivedParties() <= 1),
+            blocksUnless(
                     Phaser.class,
                     "awaitAdvance.*",
                     (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.count()),
-            until(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
-            until(BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
-            until(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
-            until(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()),
+            blocksUnless(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
+            blocksUnless(BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
+            blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
+            blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()),
             new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", Waits::block),
             new CallGuard(CompletionService.class, "take|poll\\(J.*", Waits::block),
             new CallGuard(Exchanger.class, "exchange", Waits::block),
@@ -78,8 +91,12 @@ final class Waits {
 
     private Waits() {}
 
-    /** @param ready whether a call would return without waiting */
-    private static <T extends Object> CallGuard until(
+    /**
+     * A guard for methods that block unless their object is ready.
+     *
+     * @param ready whether a call would return without waiting
+     */
+    private static <T extends Object> CallGuard blocksUnless(
             Class<T> type, String methods, BiPredicate<T, GuardedCall> ready) {
         return new CallGuard(
                 type, methods, call -> ready.test(type.cast(call.receiver()), call) ? call.proceed() : block(call));
@@ -95,6 +112,7 @@ final class Waits {
         return writes && (lock.isWriteLocked() || lock.isReadLocked());
     }
 
+    /** Handles a call that would block: reports a hang, or lets the call time out at once if it has a timeout. */
     static @Nullable Object block(GuardedCall call) throws Throwable {
         if (!call.hasTimeout()) {
             throw HangDetector.hang();
@@ -103,17 +121,18 @@ final class Waits {
         return call.withZeroTimeout().proceed();
     }
 
-    /** For these methods, no time or a time of zero means for ever. */
+    /** Handles a wait such as {@code Object.wait}, for which no timeout or a timeout of zero means for ever. */
     private static @Nullable Object waitMillis(GuardedCall call) {
-        if (call.arguments().stream()
-                .skip(1)
-                .allMatch(time -> time instanceof Number number && number.longValue() == 0)) {
+        boolean waitsForEver = call.arguments().stream()
+                .skip(1) // the receiver
+                .allMatch(time -> time instanceof Number number && number.longValue() == 0);
+        if (waitsForEver) {
             throw HangDetector.hang();
         }
         return sleep(call, TimeUnit.MILLISECONDS);
     }
 
-    /** Returns null, which becomes the 0 or false of a call that has timed out. */
+    /** Skips a sleep. Returns null, which the call site converts to the 0 or false of a call that has timed out. */
     private static @Nullable Object sleep(GuardedCall call, TimeUnit unit) {
         for (Object argument : call.arguments()) {
             if (argument instanceof Long time) {
@@ -125,6 +144,7 @@ final class Waits {
         return null;
     }
 
+    /** Accounts for a wait of this length, without waiting. */
     private static void pause(long seconds) {
         if (seconds > HUNG_SECONDS) {
             throw HangDetector.hang();
@@ -132,6 +152,7 @@ final class Waits {
         HangDetector.charge(PAUSE_COST);
     }
 
+    /** Acquires a synchronizer that the user has built on {@link AbstractQueuedSynchronizer}, if that needs no wait. */
     private static @Nullable Object acquire(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
         boolean acquired = call.method().getName().contains("Shared")
@@ -155,19 +176,23 @@ final class Waits {
         return block(call);
     }
 
-    /** A reentrant lock that is not available is static, and another thread of the search holds it. */
+    /**
+     * Really waits for a reentrant lock. If such a lock is not available, another thread holds it. So it must be
+     * static, and shared with a run in another thread of the search. {@link #runsHook} names this method in a string.
+     */
     private static void waitForOtherRun(Lock lock) throws InterruptedException {
         int idleSamples = 0;
-        while (!lock.tryLock(10, TimeUnit.MILLISECONDS)) {
+        while (!lock.tryLock(SAMPLE_MILLIS, TimeUnit.MILLISECONDS)) {
             if (Thread.getAllStackTraces().values().stream().noneMatch(Waits::runsHook)) {
                 idleSamples++;
             }
-            if (idleSamples == ABANDONED_SAMPLES) {
+            if (idleSamples == IDLE_SAMPLES_UNTIL_ABANDONED) {
                 throw Refusals.refuse("another run has left a static lock held; keep all state in instance fields");
             }
         }
     }
 
+    /** Whether a thread with this stack is running the user's code, and is not itself waiting for a static lock. */
     private static boolean runsHook(StackTraceElement[] stack) {
         return Stream.of(stack).anyMatch(Thrown::isForeign)
                 && Stream.of(stack).noneMatch(frame -> frame.getMethodName().equals("waitForOtherRun"));

@@ -12,13 +12,24 @@ import java.util.Map;
 import java.util.concurrent.locks.AbstractOwnableSynchronizer;
 
 /**
- * Names the locks of one design by the fields that lead to them. A load replaces the lock objects, and only these names
- * stay.
+ * Identifies the locks of one instance of a design by the field paths that lead to them, such as
+ * {@code buckets[3].lock}.
+ *
+ * <p>The paths serve two purposes. They name a lock in a message. They also let an exhaustive search save and load the
+ * lock orders seen so far, which record that one lock was taken while others were held, as in lockdep. Loading a state
+ * replaces all lock objects by copies, but their paths stay the same.
  */
 final class DesignLocks {
+    private static final int HASH_MULTIPLIER = 1_000_003;
+
+    /** {@link LockOrderWords} has room for ids of 62 bits. */
+    private static final long ID_MASK = Long.MAX_VALUE >> 1;
+
     private final Object design;
     private final List<Class<?>> classes;
     private final JavaLocks locks;
+
+    /** Caches the results of {@link #wholeLock}. */
     private final Map<Object, Object> synchronizers = new IdentityHashMap<>();
 
     /** @param classes the user's classes, whose constants can be locks too */
@@ -33,7 +44,11 @@ final class DesignLocks {
         return locks;
     }
 
-    /** The halves of a read-write lock do not tell their lock, but all three refer to one synchronizer. */
+    /**
+     * Returns one common object for a read-write lock and its read and write halves, and any other lock unchanged. A
+     * half has no getter for its lock, but all three refer to the same internal synchronizer, which serialisation
+     * reveals.
+     */
     private Object wholeLock(Object lock) {
         if (!ReadWriteLocks.covers(lock.getClass())) {
             return lock;
@@ -66,6 +81,7 @@ final class DesignLocks {
         return paths;
     }
 
+    /** Records the first path to an object. Returns true, so that the walk goes on into the object. */
     private boolean add(Map<Key, String> paths, String path, Object object) {
         paths.putIfAbsent(new Key(wholeLock(object), /* monitor= */ false), path);
         paths.putIfAbsent(new Key(object, /* monitor= */ true), path);
@@ -90,7 +106,11 @@ final class DesignLocks {
         LockOrderWords.load(words, locks.rules(), id -> lockOf(id, byId), "an earlier step");
     }
 
-    /** @param byId a cache, filled on first use */
+    /**
+     * Finds the lock that has a saved id.
+     *
+     * @param byId a cache, filled on first use
+     */
     private Object lockOf(long id, Map<Long, Key> byId) {
         if (byId.isEmpty()) {
             paths().forEach((lock, path) -> byId.put(id(lock, path), lock));
@@ -99,11 +119,12 @@ final class DesignLocks {
         return byId.computeIfAbsent(id, unknown -> new Key(new Object(), /* monitor= */ false));
     }
 
+    /** The id of a lock in a saved state: a hash of its path, and of whether it is a monitor. */
     private static long id(Key lock, String path) {
         long hash = Boolean.hashCode(lock.monitor());
         for (char letter : path.toCharArray()) {
-            hash = hash * 1_000_003 + letter;
+            hash = hash * HASH_MULTIPLIER + letter;
         }
-        return hash & Long.MAX_VALUE >> 1;
+        return hash & ID_MASK;
     }
 }

@@ -12,13 +12,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.block.HashingStrategy;
 
 /**
- * One class of hash table of Eclipse Collections. A copy of its fields would leave identity-hashed keys in the wrong
- * buckets, and duplicate the constants that mark removed keys. So a table is rebuilt from its entries. Bags, multimaps,
- * bimaps and immutable collections wrap these tables, and their fields can be copied.
+ * Reads and rebuilds the hash tables of the Eclipse Collections library, for {@link ExactKryo}. One instance stands for
+ * one class of table, such as {@code IntObjectHashMap}.
  *
- * <p>The primitive tables share their methods' names but no interface, so they are used by reflection.
+ * <p>Such a table cannot be copied field by field. That would leave keys with identity hash codes in the wrong buckets,
+ * and duplicate the sentinel objects that mark removed keys. So it is rebuilt from its entries. Bags, multimaps, bimaps
+ * and immutable collections only wrap these tables, and need no special treatment.
+ *
+ * <p>The tables of primitives share their methods' names but no interface, so the methods are called by reflection.
  */
 final class EclipseTable {
+    /**
+     * Matches the tables' class names, such as those of {@code UnifiedMap}, {@code IntHashSet} and
+     * {@code IntObjectHashMap}.
+     */
     private static final Pattern NAMES = Pattern.compile(
             "org\\.eclipse\\.collections\\.impl\\.[a-z.]+"
                     + "(Unified|ConcurrentHash|(Object|Boolean|Byte|Char|Short|Int|Long|Float|Double)+Hash)(Set|Map)(WithHashingStrategy|Unsafe)?");
@@ -32,6 +39,8 @@ final class EclipseTable {
 
     private final Class<?> type;
     private final boolean isMap;
+
+    /** The table's {@code put} or {@code add}. */
     private final Method insert;
 
     private EclipseTable(Class<?> type) {
@@ -81,6 +90,7 @@ final class EclipseTable {
         return null;
     }
 
+    /** Creates an empty table of this class. */
     Object create(@Nullable Object hashingStrategy) {
         try {
             return hashingStrategy == null

@@ -10,14 +10,21 @@ import java.util.function.ObjLongConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Orders the entries of a design's hash tables without their hash codes, so that equal states are saved alike. Keys
- * with equal contents, such as two buffers with the same tags, are told apart by the places that refer to them.
+ * Sorts the entries of a design's hash tables in an order that does not depend on addresses or on the history of the
+ * table. An exhaustive search compares saved states byte by byte, so equal tables must be written in the same order.
+ *
+ * <p>Entries are sorted by a hash of the key's contents. Two keys can have equal contents, such as two buffers with the
+ * same tags. Such a tie is broken by a hash of the paths that lead from the design to each key.
  */
 final class EntryOrder {
+    private static final int PATH_MULTIPLIER = 31;
+
     private final Object design;
 
-    /** For each object, the sum of the hashes of the paths to it. Empty until two keys of this state tie. */
-    private final Map<Object, Long> referrers = new IdentityHashMap<>();
+    /**
+     * For each object, the sum of the hashes of all paths to it. Computed only when two keys of the current state tie.
+     */
+    private final Map<Object, Long> pathHashes = new IdentityHashMap<>();
 
     EntryOrder(Object design) {
         this.design = design;
@@ -25,57 +32,65 @@ final class EntryOrder {
 
     /** Must be called when the design's state may have changed. */
     void reset() {
-        referrers.clear();
+        pathHashes.clear();
     }
 
     List<TableEntry> sorted(Object table) {
         List<TableEntry> entries = TableEntry.of(table);
-        entries.sort(Comparator.comparingLong((TableEntry entry) -> contents(entry.key()))
-                .thenComparingLong(entry -> referrers(entry.key())));
+        entries.sort(Comparator.comparingLong((TableEntry entry) -> contentHash(entry.key()))
+                .thenComparingLong(entry -> pathHash(entry.key())));
         return entries;
     }
 
-    private long contents(@Nullable Object object) {
+    private long contentHash(@Nullable Object object) {
         return object instanceof Integer || object instanceof Long
                 ? ((Number) object).longValue()
                 : ObjectGraph.hash(object, design);
     }
 
-    private long referrers(@Nullable Object key) {
-        if (referrers.isEmpty()) {
-            walk();
+    private long pathHash(@Nullable Object key) {
+        if (pathHashes.isEmpty()) {
+            computePathHashes();
         }
-        return key == null ? 0 : referrers.getOrDefault(key, 0L);
+        return key == null ? 0 : pathHashes.getOrDefault(key, 0L);
     }
 
-    /** Goes level by level, so that no sum depends on the order within a table. */
-    private void walk() {
-        referrers.put(design, 0L);
+    /**
+     * Walks the design's objects one depth at a time. Within a depth, hashes are only added up, so the result does not
+     * depend on the order in which a table lists its entries.
+     */
+    private void computePathHashes() {
+        pathHashes.put(design, 0L);
         List<Object> level = List.of(design);
         while (!level.isEmpty()) {
             Map<Object, Long> reached = new IdentityHashMap<>();
             for (Object parent : level) {
-                long path = referrers.getOrDefault(parent, 0L);
+                long parentHash = pathHashes.getOrDefault(parent, 0L);
                 children(parent, (child, label) -> {
                     if (child != null && !ObjectGraph.isOutside(child, design)) {
-                        reached.merge(child, new SplittableRandom(31 * path + label).nextLong(), Long::sum);
+                        // SplittableRandom only serves to mix the bits.
+                        long childHash = new SplittableRandom(PATH_MULTIPLIER * parentHash + label).nextLong();
+                        reached.merge(child, childHash, Long::sum);
                     }
                 });
             }
             List<Object> next = new ArrayList<>(reached.keySet());
-            next.removeIf(referrers::containsKey);
-            reached.forEach((child, paths) -> referrers.merge(child, paths, Long::sum));
+            next.removeIf(pathHashes::containsKey);
+            reached.forEach((child, hash) -> pathHashes.merge(child, hash, Long::sum));
             level = next;
         }
     }
 
-    /** A child's label is its position or, in a hash table, the other half of its entry. */
+    /**
+     * Visits each child of an object with a number that identifies the edge to it: the child's position or, in a hash
+     * table, the hash of the other half of its entry.
+     */
     private void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         long[] position = {0};
         if (ExactKryo.isUnordered(parent.getClass())) {
             for (TableEntry entry : TableEntry.of(parent)) {
-                visitor.accept(entry.key(), ~contents(entry.value()));
-                visitor.accept(entry.value(), contents(entry.key()));
+                visitor.accept(entry.key(), ~contentHash(entry.value()));
+                visitor.accept(entry.value(), contentHash(entry.key()));
             }
         } else if (parent instanceof Object[] || ObjectGraph.isJdk(parent.getClass())) {
             ObjectGraph.children(parent, (name, child) -> visitor.accept(child, position[0]++));

@@ -51,12 +51,19 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Kryo, limited to the classes that it copies exactly. By default it drops transient fields, the fields of a
- * collection's subclass and the access order of a map, and a search on such copies could pass a wrong design. Other
- * classes throw {@link KryoException}. Hash tables are written in a fixed order, so equal ones give equal bytes.
+ * A configuration of the Kryo serialisation library that either copies an object exactly or refuses it.
+ * {@link FieldCopier} uses it to save and load a design's state in an exhaustive search.
+ *
+ * <p>Plain Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a map. A
+ * search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can be
+ * copied, and any other class throws a {@link KryoException}.
+ *
+ * <p>The search also compares states by their bytes. So hash tables are written in a fixed order, which
+ * {@link EntryOrder} gives.
  */
 @SuppressWarnings({"rawtypes", "unchecked"}) // Kryo's signatures have raw types
 final class ExactKryo extends Kryo {
+    /** The classes that Kryo's own serializers copy exactly. */
     private static final List<Class<?>> COPIED_BY_KRYO = List.of(
             ArrayList.class,
             ArrayDeque.class,
@@ -77,18 +84,28 @@ final class ExactKryo extends Kryo {
             boolean[].class,
             byte[][].class);
 
+    /** The classes that are copied by Java's serialisation. */
     private static final Set<Class<?>> COPIED_BY_JAVA =
             Set.of(AtomicInteger.class, AtomicLong.class, AtomicBoolean.class, Random.class, Semaphore.class);
 
+    /** The JDK's hash tables whose order of iteration is not part of their state. */
     private static final Set<Class<?>> UNORDERED =
             Set.of(HashSet.class, HashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
 
     /**
-     * Libraries build their collections and cached views on these. {@code AbstractMap} has only views, which it makes
-     * again.
+     * The JDK's superclasses that have no state to copy. Libraries build their collections on these.
+     * {@code AbstractMap} only caches views, which it creates again when needed.
      */
     private static final Set<Class<?>> STATELESS_BASES =
             Set.of(Object.class, AbstractCollection.class, AbstractSet.class, AbstractQueue.class, AbstractMap.class);
+
+    /** The maps that {@link #writeMap} writes. */
+    private static final Set<Class<?>> HASH_MAPS =
+            Set.of(HashMap.class, LinkedHashMap.class, ConcurrentHashMap.class, IdentityHashMap.class);
+
+    // The JDK's defaults. The constructor of LinkedHashMap that takes the access order needs them too.
+    private static final int DEFAULT_CAPACITY = 16;
+    private static final float DEFAULT_LOAD_FACTOR = 0.75f;
 
     private final LibraryCollections collections = new LibraryCollections();
     private final EntryOrder order;
@@ -100,6 +117,7 @@ final class ExactKryo extends Kryo {
         super(new MapReferenceResolver() {
             @Override
             public boolean useReferences(Class type) {
+                // Strings are written by value, so that it does not matter whether equal ones are the same object.
                 return type != String.class && super.useReferences(type);
             }
         });
@@ -115,7 +133,10 @@ final class ExactKryo extends Kryo {
         List.of(byte[].class, HashMap.class, HashSet.class, LinkedHashMap.class).forEach(this::register);
     }
 
-    /** Kryo gives all such classes the serializer of {@code Closure}. */
+    /**
+     * Declares lambdas, loggers and the JDK's comparators to be closures. Kryo gives all closures the serializer that
+     * the constructor has registered for them, {@link StatelessFunctions}.
+     */
     @Override
     public boolean isClosure(Class type) {
         return StatelessFunctions.covers(type);
@@ -134,7 +155,7 @@ final class ExactKryo extends Kryo {
         return UNORDERED.contains(type) || EclipseTable.of(type) != null;
     }
 
-    /** A user's constructor could have effects. */
+    /** Creates the user's objects without running a constructor, which could have side effects. */
     @Override
     protected ObjectInstantiator newInstantiator(Class type) {
         return ObjectGraph.isJdk(type)
@@ -142,6 +163,7 @@ final class ExactKryo extends Kryo {
                 : new StdInstantiatorStrategy().newInstantiatorOf(type);
     }
 
+    /** Chooses how to copy a class. Kryo calls this once for each class that it meets. */
     @Override
     public Serializer getDefaultSerializer(Class type) {
         if (isClosure(type)) {
@@ -150,8 +172,7 @@ final class ExactKryo extends Kryo {
         if (type == byte[].class) {
             return serializer(this::writeBytes, this::readBytes);
         }
-        if (Set.of(HashMap.class, LinkedHashMap.class, ConcurrentHashMap.class, IdentityHashMap.class)
-                .contains(type)) {
+        if (HASH_MAPS.contains(type)) {
             return serializer(this::writeMap, in -> readMap(in, type));
         }
         if (type == HashSet.class) {
@@ -169,18 +190,13 @@ final class ExactKryo extends Kryo {
                     (Output out, ReentrantLock lock) -> out.writeInt(lock.getHoldCount()), ExactKryo::readLock);
         }
         if (type == StampedLock.class) {
-            // A hook returns with no lock held.
+            // There is nothing to save, since a hook must return with no lock held.
             return serializer((Output out, StampedLock lock) -> {}, in -> new StampedLock());
         }
         if (COPIED_BY_JAVA.contains(type)) {
             return new JavaSerializer();
         }
-        if (COPIED_BY_KRYO.contains(type)
-                || type.isArray()
-                || type.isRecord()
-                || Enum.class.isAssignableFrom(type)
-                || EnumSet.class.isAssignableFrom(type)
-                || type.getName().startsWith("java.util.ImmutableCollections$")) {
+        if (isCopiedExactlyByKryo(type)) {
             return super.getDefaultSerializer(type);
         }
         if (hasOnlyOwnFields(type) && LibraryCollections.covers(type)) {
@@ -192,6 +208,20 @@ final class ExactKryo extends Kryo {
             config.setIgnoreSyntheticFields(false);
             return new FieldSerializer<>(this, type, config);
         }
+        return refusingSerializer(type);
+    }
+
+    private static boolean isCopiedExactlyByKryo(Class<?> type) {
+        return COPIED_BY_KRYO.contains(type)
+                || type.isArray()
+                || type.isRecord()
+                || Enum.class.isAssignableFrom(type)
+                || EnumSet.class.isAssignableFrom(type)
+                || type.getName().startsWith("java.util.ImmutableCollections$");
+    }
+
+    /** A serializer that throws when it is used. Its message completes "cannot copy". */
+    private static Serializer<Object> refusingSerializer(Class<?> type) {
         String description = "a " + type.getName();
         return serializer(
                 (out, object) -> {
@@ -207,7 +237,9 @@ final class ExactKryo extends Kryo {
         return collections.check();
     }
 
-    /** Whether no superclass from the JDK hides state. */
+    /**
+     * Whether all state of the class is in fields that reflection can read, and none is in a superclass from the JDK.
+     */
     static boolean hasOnlyOwnFields(Class<?> type) {
         Class<?> base = type;
         while (base != null && !ObjectGraph.isJdk(base)) {
@@ -231,7 +263,10 @@ final class ExactKryo extends Kryo {
         };
     }
 
-    /** The copy of a buffer from the kernel's allocator must come from there too, so that the design can free it. */
+    /**
+     * Writes a byte array, and whether it is a tag buffer from the kernel's allocator. The copy of such a buffer must
+     * come from that allocator too, so that the design can free it.
+     */
     private void writeBytes(Output out, byte[] bytes) {
         out.writeBoolean(buffers.isAllocated(bytes));
         out.writeVarInt(bytes.length, true);
@@ -273,7 +308,7 @@ final class ExactKryo extends Kryo {
     private Object readTable(Input in, EclipseTable type) {
         Object table = type.create(readClassAndObject(in));
         reference(table);
-        for (int left = in.readVarInt(true); left > 0; left--) {
+        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
             type.add(table, new TableEntry(readClassAndObject(in), readClassAndObject(in)));
         }
         return table;
@@ -281,15 +316,17 @@ final class ExactKryo extends Kryo {
 
     private Map<Object, Object> readMap(Input in, Class<Map<Object, Object>> type) {
         Map<Object, Object> map =
-                type.equals(LinkedHashMap.class) ? new LinkedHashMap<>(16, 0.75f, in.readBoolean()) : newInstance(type);
+                type.equals(LinkedHashMap.class) ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean()) : newInstance(type);
         reference(map);
-        for (int left = in.readVarInt(true); left > 0; left--) {
+        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
             map.put(readClassAndObject(in), readClassAndObject(in));
         }
         return map;
     }
 
-    /** The map has no getter for this, so a clone is tried. */
+    /**
+     * Whether a lookup moves an entry to the end of the map. There is no getter for this, so it is tried on a clone.
+     */
     private static boolean isAccessOrdered(LinkedHashMap<Object, Object> map) {
         Map<Object, Object> clone = (Map<Object, Object>) map.clone();
         clone.clear();
@@ -308,7 +345,7 @@ final class ExactKryo extends Kryo {
     private Set<Object> readSet(Input in) {
         Set<Object> set = new HashSet<>();
         reference(set);
-        for (int left = in.readVarInt(true); left > 0; left--) {
+        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
             set.add(readClassAndObject(in));
         }
         return set;

@@ -17,16 +17,24 @@ import java.util.List;
 import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Saves some fields of one design as words, and loads them in place. Not thread-safe. */
+/**
+ * Saves some fields of one instance of a design as an array of longs, and loads such an array back into the same
+ * fields. An exhaustive search needs this to return to earlier states, if the design has no {@code save} and
+ * {@code load} of its own. {@link ExactKryo} does the serialisation. Not thread-safe.
+ *
+ * <p>Some objects must keep their identity, and are not copied: the design itself, the kernel's services, static
+ * constants, and lambdas without state. These are called shared. Before each save or load, Kryo is told that it has
+ * already seen them, so it writes only their numbers.
+ */
 final class FieldCopier {
     private final DesignHooks design;
     private final List<Field> fields;
     private final ExactKryo kryo;
-    private final Output out = new Output(256, -1);
+    private final Output out = new Output(/* bufferSize= */ 256, /* maxBufferSize= */ -1);
 
     /**
-     * The objects that keep their identity and are not copied. Every instance of a design lists its own in the same
-     * order.
+     * The shared objects. Every instance of a design lists its own in the same order, so a number means the same to
+     * all.
      */
     private final List<Object> shared = new ArrayList<>();
 
@@ -63,13 +71,19 @@ final class FieldCopier {
         }
     }
 
+    /**
+     * Whether the object is shared already, or is a value such as a number or a string, whose identity does not matter.
+     */
     private boolean isSharedOrValue(@Nullable Object object) {
         return object == null
                 || !kryo.getReferenceResolver().useReferences(object.getClass())
                 || shared.stream().anyMatch(other -> other == object);
     }
 
-    /** A lambda that has captured a copied object would keep the original after a load. */
+    /**
+     * Whether the object is a lambda or a JDK comparator that captures only shared objects and values. Any other one
+     * cannot be shared: after a load, it would still refer to the originals of the copied objects.
+     */
     private boolean isStatelessLambda(Object object) {
         Class<?> type = object.getClass();
         if (ObjectGraph.isJdk(type)) {
@@ -80,6 +94,7 @@ final class FieldCopier {
                         .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
     }
 
+    /** Looks into a JDK comparator by serialising it, since its fields cannot be read. */
     private boolean capturesNoState(Object comparator) {
         List<Object> parts = new ArrayList<>();
         ObjectGraph.serialize(comparator, parts::add);
@@ -89,13 +104,16 @@ final class FieldCopier {
 
     /** @throws Unsupported if a field holds something that cannot be copied exactly */
     long[] save() {
-        // Looking into a library's collection may make it cache a view. Equal states are saved alike once all views
-        // exist.
-        int known = 0;
-        for (int collections = write(); collections > known; collections = write()) {
-            known = collections;
+        // Writing a library's collection may make it cache a view, such as its key set, which changes its fields. So
+        // write again until no new view appears. Only then are equal states saved alike.
+        int previousCollections = 0;
+        int collections = write();
+        while (collections > previousCollections) {
+            previousCollections = collections;
+            collections = write();
         }
         long[] words = new long[(out.position() + Long.BYTES - 1) / Long.BYTES];
+        // Pad the last word with zeros.
         out.writeLong(0);
         ByteBuffer.wrap(out.getBuffer()).asLongBuffer().get(words);
         return words;

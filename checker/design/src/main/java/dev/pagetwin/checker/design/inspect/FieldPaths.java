@@ -15,14 +15,15 @@ import java.util.function.BiPredicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Names the objects below a design's fields as its author would: {@code saved[3].tags}, or {@code taken{3}} in a set.
+ * Names the objects below a design's fields as its author would, for messages. For example, {@code saved[3].tags} is
+ * the field {@code tags} of the element or map value at 3, and {@code taken{3}} is the member 3 of a set.
  */
 final class FieldPaths {
     /** Puts {@code saved[9]} before {@code saved[10]}. */
     static final Comparator<String> ORDER =
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
-    /** Deeper objects, such as the nodes of a long list, are numbered instead. */
+    /** The longest path that is continued. Deeper objects, such as the nodes of a long list, are numbered instead. */
     private static final int MAX_PATH = 100;
 
     private static final int ENTRIES_NAMED = 4;
@@ -50,7 +51,9 @@ final class FieldPaths {
         }
     }
 
-    /** Names the first few entries at these places of a field, such as {@code saved[3], saved[7]}. */
+    /**
+     * Names the first few objects at these places of a field, such as {@code saved[3], saved[7]}, for a leak report.
+     */
     static String entriesAt(Object design, Field field, List<ObjectGraph.Place> places) {
         Set<Object> objects = ObjectGraph.identitySet();
         ObjectGraph.walk(design, field, (place, object) -> {
@@ -58,19 +61,25 @@ final class FieldPaths {
                 objects.add(object);
             }
         });
+        // The path of each of those objects, with the text to print after it.
         Map<String, String> entries = new TreeMap<>(ORDER);
         walk(design, field, (path, object) -> {
             if (!objects.contains(object)) {
-                for (TableEntry entry : isTable(object) ? TableEntry.of(object) : List.<TableEntry>of()) {
-                    Object key = entry.key();
-                    if (key != null && objects.contains(key)) {
-                        entries.put(path + suffix(entry), "");
+                if (isTable(object)) {
+                    // The walk does not visit a map's keys, so look for the objects among them here.
+                    for (TableEntry entry : TableEntry.of(object)) {
+                        Object key = entry.key();
+                        if (key != null && objects.contains(key)) {
+                            entries.put(path + suffix(entry), "");
+                        }
                     }
                 }
                 return true;
             }
-            // An index in a list says little, but the entry may know its slot.
-            boolean describe = !path.endsWith("}") && ObjectText.hasFields(object);
+            // Print the object's fields too: an index in a list says little, but a field may name the slot. The path of
+            // a set's member already shows them.
+            boolean isSetMember = path.endsWith("}");
+            boolean describe = !isSetMember && ObjectText.hasFields(object);
             entries.putIfAbsent(path, describe ? " = " + ObjectText.of(object) : "");
             return false;
         });
@@ -107,6 +116,7 @@ final class FieldPaths {
                 && (object instanceof Map || object instanceof Set || EclipseTable.of(object.getClass()) != null);
     }
 
+    /** The end of an entry's path: the key in braces for a set, or in brackets for a map. */
     private static String suffix(TableEntry entry) {
         String key = ObjectText.of(entry.key());
         return entry.value() == null ? "{" + key + "}" : "[" + key + "]";

@@ -12,7 +12,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A copy of the values in a design's fields, to tell what a hook has changed. */
+/**
+ * A snapshot of all values below a design's fields, by their {@linkplain FieldPaths paths}. The trace of a failure
+ * takes one before and one after each hook, and shows the differences.
+ */
 public final class FieldValues {
     /** More changed elements of an array than this are shown as one range. */
     private static final int SINGLE_ELEMENTS = 4;
@@ -36,9 +39,10 @@ public final class FieldValues {
         return copy;
     }
 
-    /** Returns whether the object has parts that need adding too. */
+    /** Records one object. Returns whether the walk must go on into its parts. */
     private boolean add(String path, Object object) {
-        if (path.endsWith("}")) {
+        boolean isSetMember = path.endsWith("}");
+        if (isSetMember) {
             values.put(path, "present");
         } else if (ObjectText.isPrimitiveArray(object)) {
             int length = Array.getLength(object);
@@ -66,7 +70,7 @@ public final class FieldValues {
         for (String path : paths) {
             Object before = earlier.values.get(path);
             Object after = values.get(path);
-            if (before != null && after != null && areLikeArrays(before, after)) {
+            if (before != null && after != null && areArraysOfSameShape(before, after)) {
                 changes.addAll(changedElements(path, before, after));
             } else {
                 changes.add(new FieldChange(path, text(before), text(after)));
@@ -79,7 +83,7 @@ public final class FieldValues {
         return value == null ? FieldChange.NONE : ObjectText.of(value);
     }
 
-    private static boolean areLikeArrays(Object before, Object after) {
+    private static boolean areArraysOfSameShape(Object before, Object after) {
         return before.getClass().isArray()
                 && before.getClass() == after.getClass()
                 && Array.getLength(before) == Array.getLength(after);

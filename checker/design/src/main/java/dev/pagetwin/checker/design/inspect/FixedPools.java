@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Contents;
+
 import dev.pagetwin.checker.design.inspect.SwapWorkload.TagKind;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Way;
+import dev.pagetwin.checker.design.inspect.SwapWorkload.ReleasePath;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.util.HashSet;
 import java.util.List;
@@ -15,23 +15,32 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * Finds memory that a design hands out itself, such as a slab with a bitmap. A leak there changes no count of objects.
- * An array by slot or by address cannot leak, since each key has a cell of its own. So the same pages are swapped out
- * in several ways, to see whether the key alone decides which cells change.
+ * Finds the places where a design runs an allocator of its own over fixed memory, such as a slab with a bitmap. A leak
+ * there changes no count of Java objects, so {@link LeakRule} cannot see it, and the design must check it itself.
+ *
+ * <p>An array that is indexed by a key, a slot or an address, is harmless: each key has its own cell, so nothing can
+ * leak. To tell the two apart, the same pages are swapped out on several new instances of the design, with one thing
+ * changed each time. A place belongs to an allocator in two cases:
+ *
+ * <ul>
+ *   <li>The place is the memory that is handed out: it depends on the tags, and also on the order of the pages.
+ *   <li>The place records what is handed out: it depends on the number of pages, but neither on their tags nor on their
+ *       keys.
+ * </ul>
  */
 final class FixedPools {
     private static final int PAGES = 64;
 
     /**
-     * A pool needs more marks than this for its pages. A place with fewer has counters, or an entry for each process or
-     * frame.
+     * A pool needs more {@linkplain PlaceContents#marks marks} than this to track its pages. A place with fewer has
+     * only counters, or an entry for each process or frame.
      */
     private static final int FEW_MARKS = 7;
 
     private static final List<Variant> VARIANTS = List.of(
-            new Variant(/* shmem= */ false, Way.ZAP, TagKind.RANDOM, 256, 0),
-            new Variant(/* shmem= */ false, Way.ZAP, TagKind.UNIFORM, 256, 0),
-            new Variant(/* shmem= */ true, Way.ZAP, TagKind.RANDOM, 256, 0));
+            new Variant(/* shmem= */ false, ReleasePath.ZAP, TagKind.RANDOM, SwapWorkload.REAL_PAGE_GRANULES),
+            new Variant(/* shmem= */ false, ReleasePath.ZAP, TagKind.UNIFORM, SwapWorkload.REAL_PAGE_GRANULES),
+            new Variant(/* shmem= */ true, ReleasePath.ZAP, TagKind.RANDOM, SwapWorkload.REAL_PAGE_GRANULES));
 
     private final Supplier<ArchHooks> designs;
     private final Variant variant;
@@ -42,10 +51,10 @@ final class FixedPools {
     }
 
     /**
-     * The places that are handed out, and those that record what is handed out.
+     * Returns the places that belong to an allocator of the design.
      *
-     * @param canBeFull whether the design has refused a page. It then has no cell for each key, and even a counter can
-     *     leak
+     * @param canBeFull whether the design has ever refused a page. It then cannot have a cell for each key, and even a
+     *     counter can leak
      */
     static Set<Place> of(Supplier<ArchHooks> designs, boolean canBeFull) {
         Set<Place> pools = new HashSet<>();
@@ -59,13 +68,13 @@ final class FixedPools {
         IntUnaryOperator ascending = IntUnaryOperator.identity();
         // The last pages keep their order, so that a scratch buffer ends the same.
         IntUnaryOperator firstHalfReversed = i -> i < PAGES / 2 ? PAGES / 2 - 1 - i : i;
-        Map<Place, Contents> plain = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ 0);
-        Map<Place, Contents> otherTags = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ PAGES);
-        Map<Place, Contents> otherKeys = swapOut(PAGES, ascending, /* firstKey= */ PAGES + 1, /* firstSeed= */ 0);
-        Map<Place, Contents> otherOrder = swapOut(PAGES, firstHalfReversed, /* firstKey= */ 0, /* firstSeed= */ 0);
-        Map<Place, Contents> lastPageOnly = swapOut(1, i -> PAGES - 1, /* firstKey= */ 0, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> baseline = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> otherTags = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ PAGES);
+        Map<Place, PlaceContents> otherKeys = swapOut(PAGES, ascending, /* firstKey= */ PAGES + 1, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> otherOrder = swapOut(PAGES, firstHalfReversed, /* firstKey= */ 0, /* firstSeed= */ 0);
+        Map<Place, PlaceContents> lastPageOnly = swapOut(1, i -> PAGES - 1, /* firstKey= */ 0, /* firstSeed= */ 0);
         Set<Place> pools = new HashSet<>();
-        plain.forEach((place, contents) -> {
+        baseline.forEach((place, contents) -> {
             if (contents.marks() <= FEW_MARKS && !canBeFull) {
                 return;
             }
@@ -82,15 +91,18 @@ final class FixedPools {
     }
 
     /**
-     * What a new instance holds with pages in swap. A page's number gives its slot and address, and the seed of its
-     * tags.
+     * Swaps pages out on a new instance of the design, and returns what that then holds.
+     *
+     * @param order gives the number of the page that is swapped out at each position
+     * @param firstKey the slot and address of page 0. Page n has this plus n
+     * @param firstSeed the seed of the tags of page 0. Page n has this plus n
      */
-    private Map<Place, Contents> swapOut(int pages, IntUnaryOperator order, int firstKey, int firstSeed) {
-        SwapWorkload workload = new SwapWorkload(designs.get(), variant, SwapWorkload.PAGES, 0);
+    private Map<Place, PlaceContents> swapOut(int pages, IntUnaryOperator order, int firstKey, int firstSeed) {
+        SwapWorkload workload = new SwapWorkload(designs.get(), variant, SwapWorkload.PAGES, /* seed= */ 0);
         for (int i = 0; i < pages; i++) {
             int page = order.applyAsInt(i);
             workload.reseed(firstSeed + page);
-            workload.swapOutAll(firstKey + page, firstKey + page, 1);
+            workload.swapOutAll(firstKey + page, firstKey + page, /* pages= */ 1);
         }
         return workload.contents();
     }

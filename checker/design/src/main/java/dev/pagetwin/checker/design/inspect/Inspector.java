@@ -32,25 +32,45 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
-/** Analyses a design's class, and inspects its instances. Thread-safe. */
+/**
+ * Analyses the class of a user's design once, and then watches each instance that runs. {@code UserDesign} has one
+ * inspector, which all threads share.
+ *
+ * <p>The constructor refuses changing static fields ({@link StaticState}), finds the design's {@code @Always} and
+ * {@code @Sometimes} methods ({@link PropertyMethods}), and learns where the design keeps saved tags
+ * ({@link LeakRule}).
+ *
+ * <p>{@link #attach} then gives each booted kernel a wrapper of its design. The wrapper checks for leaks, evaluates
+ * those methods, and saves and loads the design's state for an exhaustive search.
+ *
+ * <p>The other public methods say what all this means for the verdict: {@link #untested} prevents a PASS, while
+ * {@link #notes} and {@link #reservations} only accompany one.
+ */
 public final class Inspector {
-    /** After this many equal rounds, a bounded state has repeated. */
+    /**
+     * The swap-outs in {@link #findEndlessField}. A field with a new value after each of them is taken to be unbounded.
+     */
     private static final int ROUNDS = 1_100;
 
+    /** Creates a new instance of the design. */
     private final Supplier<DesignHooks> designs;
     private final StaticState statics;
+
+    /** The user's classes that were loaded by the end of the analysis, sorted by name. */
     private final List<Class<?>> classes;
     private final PropertyMethods always;
     private final PropertyMethods sometimes;
+
+    /** Null if the design has no hooks for saving tags, or was loaded without running the workloads. */
     private final @Nullable LeakRule leaks;
     private final Class<?> type;
 
     private final OwnLeakCheck ownLeakCheck;
 
     /** The names of the fields in which a run has left objects that the workloads do not explain. */
-    private final Set<String> leftOver = new CopyOnWriteArraySet<>();
+    private final Set<String> fieldsWithLeftovers = new CopyOnWriteArraySet<>();
 
-    /** How the design has failed where no step can replay it. */
+    /** Messages about failures outside any step, such as in {@code save}. These have no counterexample. */
     private final Set<String> failures = new CopyOnWriteArraySet<>();
 
     /** The fields that the design's own {@code save} does not cover. */
@@ -62,7 +82,7 @@ public final class Inspector {
      * @param designs creates an instance
      * @param loadedClasses a live view of the user's classes that are loaded
      * @param learnsLeaks whether to run the workloads that show where the design keeps tags
-     * @param triesLocks whether one of those needs trylocks that fail
+     * @param triesLocks whether the design uses trylocks, so that the workloads must also let those fail
      * @param leakCheck what the design's {@code leakedTags} does
      * @throws Unsupported if the design has static state
      * @throws BadInput if one of its properties is malformed
@@ -91,13 +111,16 @@ public final class Inspector {
                 .toList();
     }
 
-    /** An inherited {@code save} knows nothing of the fields that a subclass adds. */
+    /**
+     * The fields that pagetwin must copy itself. If the design can save its state, these are only the fields that
+     * subclasses add below the class that declares {@code save}.
+     */
     private static List<Field> copiedFields(DesignHooks design) {
         try {
-            Class<?> saving =
+            Class<?> declarerOfSave =
                     design.canSave() ? design.getClass().getMethod("save").getDeclaringClass() : Object.class;
             return ObjectGraph.fields(design.getClass()).stream()
-                    .filter(field -> !field.getDeclaringClass().isAssignableFrom(saving))
+                    .filter(field -> !field.getDeclaringClass().isAssignableFrom(declarerOfSave))
                     .toList();
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
@@ -116,40 +139,43 @@ public final class Inspector {
                         ? List.of("the design saves no tags, so no leaks were looked for in its fields")
                         : leaks.notes());
         notes.addAll(reservations());
-        List<String> own = Stream.concat(always.names().stream(), sometimes.names().stream())
+        List<String> propertyNames = Stream.concat(always.names().stream(), sometimes.names().stream())
                 .toList();
-        if (!own.isEmpty()) {
-            notes.add("the design's own properties: " + String.join(", ", own));
+        if (!propertyNames.isEmpty()) {
+            notes.add("the design's own properties: " + String.join(", ", propertyNames));
         }
         return notes;
     }
 
     /** The fields in which the {@link LeakRule} cannot tell a leak from a pool. */
-    private List<Field> suspects() {
+    private List<Field> fieldsWithPossibleLeaks() {
         Set<Field> known = leaks == null ? Set.of() : leaks.unjudged();
         return ObjectGraph.fields(type).stream()
-                .filter(field -> known.contains(field) || leftOver.contains(field.getName()))
+                .filter(field -> known.contains(field) || fieldsWithLeftovers.contains(field.getName()))
                 .sorted(Comparator.comparing(Field::getName))
                 .toList();
     }
 
-    /** The fields in which nothing would notice a leak. */
-    private List<Field> unjudged() {
-        return ownLeakCheck.uncovered(type, suspects());
+    /**
+     * The fields in which nothing would notice a leak: neither the {@link LeakRule} nor the design's
+     * {@code leakedTags}.
+     */
+    private List<Field> uncheckedFields() {
+        return ownLeakCheck.uncovered(type, fieldsWithPossibleLeaks());
     }
 
     /**
      * A live set of the fields in which runs have left objects behind. A cluster's driver adds those of its workers.
      */
     public Set<String> fieldsWithLeftovers() {
-        return leftOver;
+        return fieldsWithLeftovers;
     }
 
-    /** What a PASS says on leaks. */
+    /** The leaks that a PASS does not rule out, for its "not tested" list. */
     public List<String> reservations() {
         List<String> reservations = new ArrayList<>();
-        List<Field> judgedByDesign = new ArrayList<>(suspects());
-        judgedByDesign.removeAll(unjudged());
+        List<Field> judgedByDesign = new ArrayList<>(fieldsWithPossibleLeaks());
+        judgedByDesign.removeAll(uncheckedFields());
         if (!judgedByDesign.isEmpty()) {
             reservations.add("leaks in " + LeakRule.names(judgedByDesign) + " that the design's leakedTags misses");
         }
@@ -166,12 +192,15 @@ public final class Inspector {
                 + " pages in swap");
     }
 
-    /** Why no run can pass: each failure so far that no step replays, and the fields whose leaks nothing judges. */
+    /**
+     * The reasons why the design cannot pass: its failures outside any step, and the fields that nothing checks for
+     * leaks.
+     */
     public List<String> untested() {
         List<String> untested = new ArrayList<>(failures);
-        List<Field> unjudged = unjudged();
-        if (!unjudged.isEmpty()) {
-            untested.add("leaks in " + LeakRule.names(unjudged) + " cannot be judged without a leakedTags in "
+        List<Field> uncheckedFields = uncheckedFields();
+        if (!uncheckedFields.isEmpty()) {
+            untested.add("leaks in " + LeakRule.names(uncheckedFields) + " cannot be judged without a leakedTags in "
                     + type.getSimpleName());
         }
         return untested;
@@ -179,15 +208,18 @@ public final class Inspector {
 
     /** The code that the design must add for its leaks to be judged; empty if it needs none. */
     public List<String> remedy() {
-        List<Field> unjudged = unjudged();
-        return unjudged.isEmpty() ? List.of() : OwnLeakCheck.template(type, LeakRule.names(unjudged));
+        List<Field> uncheckedFields = uncheckedFields();
+        return uncheckedFields.isEmpty() ? List.of() : OwnLeakCheck.template(type, LeakRule.names(uncheckedFields));
     }
 
     /**
-     * The name of a copied field that never repeats while one page is swapped again and again, such as a counter; else
-     * null. A field that leaks does not count, since the search ends at that failure.
+     * Looks for a field that would keep an exhaustive search from ending, such as a counter. One page is swapped out
+     * and in again and again, and the field never repeats a value. A field that leaks does not count, since the search
+     * ends at that failure.
+     *
+     * @return the field's name, or null if there is none
      */
-    public @Nullable String endlessField() {
+    public @Nullable String findEndlessField() {
         if (!(designs.get() instanceof ArchHooks design)) {
             return null;
         }
@@ -197,15 +229,15 @@ public final class Inspector {
         }
         Map<Field, Set<Long>> values = new LinkedHashMap<>();
         try {
-            SwapWorkload workload = new SwapWorkload(
-                    design,
-                    new SwapWorkload.Variant(
-                            /* shmem= */ false, SwapWorkload.Way.FAULT, SwapWorkload.TagKind.RANDOM, 4, 0),
-                    1,
-                    0);
+            SwapWorkload.Variant variant = new SwapWorkload.Variant(
+                    /* shmem= */ false,
+                    SwapWorkload.ReleasePath.FAULT,
+                    SwapWorkload.TagKind.RANDOM,
+                    SwapWorkload.SMALL_PAGE_GRANULES);
+            SwapWorkload workload = new SwapWorkload(design, variant, /* pages= */ 1, /* seed= */ 0);
             for (int round = 0; round < ROUNDS; round++) {
                 workload.reseed(0);
-                workload.uncountedRound(0, 0, 1);
+                workload.uncountedRound(/* firstVa= */ 0, /* firstSlot= */ 0, /* pages= */ 1);
                 for (Field field : fields) {
                     values.computeIfAbsent(field, key -> new HashSet<>())
                             .add(ObjectGraph.hash(ObjectGraph.read(field, design), design));
@@ -229,22 +261,24 @@ public final class Inspector {
      * @param services what the kernel has attached to the design
      */
     public void attach(Kernel kernel, DesignHooks design, List<Object> services) {
-        Inspected inspected = new Inspected(kernel, design, services);
+        InspectedDesign inspected = new InspectedDesign(kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAny);
         kernel.tagAccess().staleFlags().watch(() -> LockState.hash(design, classes));
     }
 
-    /** One instance of the design. A design without tag hooks runs with the reference's, which have state too. */
-    private final class Inspected implements DesignHooks, OwnProperties {
+    /** The wrapper through which the checker saves, loads and queries one instance of the design. */
+    private final class InspectedDesign implements DesignHooks, OwnProperties {
         private final Kernel kernel;
         private final DesignHooks design;
         private final List<Object> services;
+
+        /** The objects that have state: the design, and the reference's tag hooks if the design has none of its own. */
         private final List<DesignHooks> parts;
         private final DesignLocks locks;
         private @MonotonicNonNull FieldCopier copier;
 
-        Inspected(Kernel kernel, DesignHooks design, List<Object> services) {
+        InspectedDesign(Kernel kernel, DesignHooks design, List<Object> services) {
             this.kernel = kernel;
             this.design = design;
             this.services = services;
@@ -258,14 +292,20 @@ public final class Inspector {
         }
 
         /**
-         * As in kmemleak, a buffer is lost if nothing refers to it. While tags have an owner, an opaque object might.
+         * Whether the design has lost one of its allocated tag buffers. As in kmemleak, a buffer is lost if no field
+         * leads to it. An opaque object, which cannot be searched, gets the benefit of the doubt while saved tags can
+         * still have an owner.
          */
         boolean hasLostAny(Set<byte[]> buffers) {
             Set<Object> objects = ObjectGraph.identitySet();
             ObjectGraph.fields(design.getClass())
                     .forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objects.add(object)));
-            return !objects.containsAll(buffers)
-                    && !(kernel.tagAccess().anyNonPresent() && objects.stream().anyMatch(ObjectGraph::isOpaque));
+            if (objects.containsAll(buffers)) {
+                return false;
+            }
+            boolean mayBeHidden =
+                    kernel.tagAccess().anyNonPresent() && objects.stream().anyMatch(ObjectGraph::isOpaque);
+            return !mayBeHidden;
         }
 
         @Override
@@ -276,7 +316,7 @@ public final class Inspector {
                 boolean hasBeenBusy = locks().rules().hasBeenBusy();
                 leaks.check(design, kernel, hasBeenBusy, report);
                 if (!hasBeenBusy) {
-                    leaks.leftOver(design, kernel).forEach(field -> leftOver.add(field.getName()));
+                    leaks.leftOver(design, kernel).forEach(field -> fieldsWithLeftovers.add(field.getName()));
                 }
             }
         }
@@ -297,7 +337,8 @@ public final class Inspector {
         }
 
         /**
-         * No step replays such a failure, so it has no counterexample. It also counts if the caller skips the search.
+         * Records a failure of a method that no step calls, and returns the exception that ends the search. The record
+         * prevents a PASS even if the caller treats that exception as a skipped search.
          */
         private Unsupported failedOutsideStep(String method, Throwable e) {
             String failure = method + " fails, " + Thrown.describe(Thrown.caught(e));
@@ -326,7 +367,8 @@ public final class Inspector {
         }
 
         /**
-         * The length and words of each part that saves itself, then the copied fields, and then the lock orders.
+         * Returns the design's state as words: first the length and words of each part that saves itself, then the
+         * copied fields, and then the orders in which locks were taken.
          *
          * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
          */
@@ -354,19 +396,19 @@ public final class Inspector {
         public void load(long[] saved) {
             long[] words = LockOrderWords.designPart(saved);
             HangDetector.begin(kernel.geometry());
-            int at = 0;
+            int offset = 0;
             try {
                 for (DesignHooks part : parts) {
                     if (part.canSave()) {
-                        int end = at + 1 + (int) words[at];
-                        part.load(Arrays.copyOfRange(words, at + 1, end));
-                        at = end;
+                        int end = offset + 1 + (int) words[offset];
+                        part.load(Arrays.copyOfRange(words, offset + 1, end));
+                        offset = end;
                     }
                 }
             } catch (Throwable e) {
                 throw failedOutsideStep("load", e);
             }
-            copier().load(Arrays.copyOfRange(words, at, words.length));
+            copier().load(Arrays.copyOfRange(words, offset, words.length));
             locks.load(saved);
         }
     }

@@ -2,7 +2,7 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Census;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Contents;
+import dev.pagetwin.checker.design.inspect.LeakTrial.Use;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Round;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
 import dev.pagetwin.checker.model.guard.Thrown;
@@ -34,338 +34,227 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Decides which objects of a design have leaked. In a model with two slots, a leak and a pool look the same. So the
- * design first runs each {@link SwapWorkload}, which shows the places that hold an object for every page in swap, and
- * how many stay there for reuse. Whenever swap is empty, such a place may hold no more than that. A field that keeps
- * anything for reuse is {@link #unjudged}, since what it keeps may be a leak.
+ * Finds saved tags that a user's design has leaked, by counting the Java objects in its fields.
+ *
+ * <p>In a model with two swap slots, a leak looks the same as a small pool. So the rule is first learnt on a larger
+ * machine, and then applied to the small ones:
+ *
+ * <ol>
+ *   <li>{@link #learn} runs a {@link LeakTrial} for each variant of the {@link SwapWorkload}. The trials count objects
+ *       by {@link Place}: a field, and a path below it such as "the values of this map".
+ *   <li>A place that grows with the pages in swap gets a limit: the number of objects that may remain once swap is
+ *       empty. Its field is then called judged.
+ *   <li>During a test, {@link #check} reports each place that exceeds its limit while swap is empty.
+ * </ol>
+ *
+ * <p>A field that keeps objects for reuse is {@link #unjudged}, since what it keeps may be a leak. The design must
+ * check such a field itself, in its {@code leakedTags}.
  */
 final class LeakRule {
-    private static final int PAGES = SwapWorkload.PAGES;
-
-    /** A place that still grows after this many equal rounds, or 4,096 pages, is taken to grow for ever. */
-    private static final int REPEATS = 16;
-
     private static final Comparator<Field> BY_NAME =
             Comparator.comparing(Field::getName).thenComparing(Field::toString);
 
-    /** How one workload uses a place. */
-    private enum Use {
-        /** The place's size does not follow the number of pages. */
-        BOUNDED,
-        /** The place gets more objects with more pages in swap, and gives them up afterwards. */
-        FREED,
-        /** The place keeps objects for later pages, as a pool, a free list, a batch or a table. */
-        REUSED,
-        /** The place gets an object for each page, and neither frees nor reuses it. */
-        LEAKED
-    }
+    /** The types of fields that cannot hold saved tags as objects: plain values, and the kernel's services. */
+    private static final Set<Class<?>> NON_CONTAINERS = Set.of(
+            BitSet.class, String.class, ArchEnv.class, PageTableEnv.class, TagStorageEnv.class, Geometry.class);
+
+    /** The number of swap slots of a trial's machine, for messages. */
+    private static final int SLOTS = 2 * SwapWorkload.PAGES;
+
+    private static final long TAG_SEED = 0;
+    private static final long OTHER_TAG_SEED = 1;
 
     /**
      * The number of objects that a place may hold while swap is empty.
      *
-     * @param whileResident whether a page may also keep its object while it is in memory
-     * @param afterBusyLock whether the limit also holds once a trylock has failed. A design may then have put frees
-     *     off, unless the workloads show that it gives them up
+     * @param whileResident whether a page may also keep its object while it is in memory. The limit then applies only
+     *     when no page is
+     * @param afterBusyLock whether the limit also applies once a trylock has failed. A design may then have deferred
+     *     its frees, so this is true only if the trials show that it never catches up
      */
-    private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {}
-
-    /**
-     * The rounds of one workload.
-     *
-     * @param singles rounds of one page, which show whether frees are deferred
-     * @param newSlots the round after {@code first}, with other addresses and slots
-     * @param oldSlots the last round, with yet other addresses and the slots of {@code first}
-     * @param repeats what is left after the last round, and after each repeat of it for as long as anything grows
-     * @param endless the places that grow for ever
-     * @param contents what the design holds after {@code newSlots}
-     */
-    private record Trial(
-            Variant variant,
-            Census boot,
-            List<Round> singles,
-            Round first,
-            Round newSlots,
-            Round oldSlots,
-            List<Census> repeats,
-            Set<Place> endless,
-            Map<Place, Contents> contents,
-            boolean allocated) {
-        /**
-         * @param knownEndless the places that grow for ever in other trials, and need only one repeat. Gets this
-         *     trial's too
-         */
-        static Trial run(ArchHooks design, Variant variant, long seed, Set<Place> knownEndless) {
-            SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
-            Census boot = workload.census();
-            List<Round> singles = IntStream.range(0, PAGES / 8)
-                    .mapToObj(i -> workload.round(i, i, 1))
-                    .toList();
-            Round first = workload.round(0, 0, PAGES);
-            Round newSlots = workload.round(PAGES, PAGES, PAGES);
-            Map<Place, Contents> contents = workload.contents();
-            Round oldSlots = workload.round(2 * PAGES, 0, PAGES);
-
-            List<Census> repeats = new ArrayList<>(List.of(oldSlots.released()));
-            Set<Place> growing = oldSlots.released().grownSince(newSlots.released());
-            Set<Place> endless = new HashSet<>(growing);
-            boolean isOpen = !growing.isEmpty();
-            while (isOpen && repeats.size() <= REPEATS) {
-                workload.uncountedRound(2 * PAGES, 0, PAGES);
-                Census after = workload.census();
-                growing = after.grownSince(repeats.get(repeats.size() - 1));
-                repeats.add(after);
-                endless.retainAll(growing);
-                isOpen = !knownEndless.containsAll(growing);
+    private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {
+        boolean applies(boolean anyResident, boolean hasBeenBusy) {
+            if (anyResident && whileResident) {
+                return false;
             }
-            knownEndless.addAll(endless);
-            return new Trial(
-                    variant,
-                    boot,
-                    singles,
-                    first,
-                    newSlots,
-                    oldSlots,
-                    repeats,
-                    endless,
-                    contents,
-                    workload.hasAllocated());
-        }
-
-        /** Whether the store has refused a page, though no allocation or trylock failed. */
-        boolean wasFull() {
-            return !hasBusyLocks() && first.saved() < PAGES;
-        }
-
-        /** The most objects that a place has with many pages in swap. */
-        int mostInSwap(Place place) {
-            return Math.max(first.swapped().at(place), newSlots.swapped().at(place));
-        }
-
-        boolean hasBusyLocks() {
-            return variant.busyLock() > 0;
-        }
-
-        /** The growth of a place in each repeat of the last round. */
-        IntSummaryStatistics growth(Place place) {
-            return IntStream.range(1, repeats.size())
-                    .map(i -> repeats.get(i).at(place) - repeats.get(i - 1).at(place))
-                    .summaryStatistics();
-        }
-
-        Stream<Census> censuses() {
-            Stream<Census> ofRounds = Stream.concat(singles.stream(), Stream.of(first, newSlots, oldSlots))
-                    .flatMap(round -> Stream.of(round.swapped(), round.resident(), round.released()));
-            return Stream.concat(Stream.of(boot), ofRounds);
-        }
-
-        /** The objects at a place after each round. */
-        IntStream left(Place place) {
-            return Stream.concat(singles.stream(), Stream.of(first, newSlots, oldSlots))
-                    .mapToInt(round -> round.released().at(place));
+            return !hasBeenBusy || afterBusyLock;
         }
     }
 
     private final Map<Place, Limit> limits = new HashMap<>();
+
+    /** The fields that have a place with a limit. */
     private final Set<Field> judged = new TreeSet<>(BY_NAME);
+
+    /** The fields that keep objects for reuse, among which a leak can hide. A field can be judged in part as well. */
     private final Set<Field> unjudged = new TreeSet<>(BY_NAME);
+
     private final Set<Field> leaking = new TreeSet<>(BY_NAME);
+
+    /** The design's fields whose type can hold objects. */
     private final List<Field> containers = new ArrayList<>();
 
-    /** The places that have held an object in some workload. */
-    private final Set<Place> used = new HashSet<>();
+    /** The places that have held an object in some trial. */
+    private final Set<Place> usedPlaces = new HashSet<>();
 
     private LeakRule() {}
 
     /**
-     * Runs the workloads on new instances of a design. If it throws or saves no page, {@code failures} gets a line on
-     * that.
+     * Learns the rule for a design.
+     *
+     * @param designs creates a new instance of the design
+     * @param triesLocks whether the design uses trylocks, and so also needs trials in which they fail
+     * @param failures gets a message if the design throws, or saves no page
      */
     static LeakRule learn(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
         LeakRule rule = new LeakRule();
         try {
-            Set<Place> endless = new HashSet<>();
-            List<Trial> trials = Variant.all(triesLocks).stream()
-                    .map(variant -> Trial.run(designs.get(), variant, 0, endless))
-                    .toList();
-            if (trials.stream()
-                    .anyMatch(trial ->
-                            !trial.hasBusyLocks() && trial.singles().get(0).saved() == 0)) {
-                failures.accept("with " + 2 * PAGES + " slots the design refuses to save the first page, "
-                        + "so leaks cannot be judged");
-            }
-            boolean allocates = trials.stream().anyMatch(Trial::allocated);
-            Map<Variant, Trial> reruns = new HashMap<>();
-            Function<Trial, Trial> withOtherTags = trial ->
-                    reruns.computeIfAbsent(trial.variant(), variant -> Trial.run(designs.get(), variant, 1, endless));
-            ObjectGraph.fields(designs.get().getClass()).stream()
-                    .filter(LeakRule::canHoldObjects)
-                    .forEach(rule.containers::add);
-            Set<Place> places = new HashSet<>();
-            for (Trial trial : trials) {
-                trial.censuses()
-                        .forEach(census -> rule.used.addAll(census.objects().keySet()));
-                places.addAll(trial.oldSlots().swapped().objects().keySet());
-                // A place that is empty with many pages in swap has reused all that it kept. But a free list that was
-                // filled in advance can lose an entry.
-                Census idle = trial.singles().get(0).released();
-                idle.objects().keySet().stream()
-                        .filter(place -> idle.at(place) > 1)
-                        .forEach(places::add);
-            }
-            for (Place place : places) {
-                boolean freed = trials.stream().anyMatch(trial -> use(trial, place, () -> false) == Use.FREED);
-                // Memory for each slot is a table if it has no tags, and the swap device if it was never allocated.
-                rule.add(
-                        place,
-                        trials.stream()
-                                .collect(Collectors.groupingBy(trial -> use(
-                                        trial,
-                                        place,
-                                        () -> freed
-                                                || allocates
-                                                        && holdsTags(
-                                                                place.field(), trial, withOtherTags.apply(trial))))));
-            }
-            for (Place place : FixedPools.of(designs, trials.stream().anyMatch(Trial::wasFull))) {
-                if (!rule.limits.containsKey(place)) {
-                    rule.unjudged.add(place.field());
-                }
-            }
+            rule.learnFromTrials(designs, triesLocks, failures);
         } catch (Throwable e) {
-            failures.accept("with " + 2 * PAGES + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
+            failures.accept("with " + SLOTS + " slots the design fails, " + Thrown.describe(Thrown.caught(e)));
         }
         return rule;
+    }
+
+    private void learnFromTrials(Supplier<ArchHooks> designs, boolean triesLocks, Consumer<String> failures) {
+        Set<Place> endless = new HashSet<>();
+        List<LeakTrial> trials = new ArrayList<>();
+        for (Variant variant : Variant.all(triesLocks)) {
+            trials.add(LeakTrial.run(designs.get(), variant, TAG_SEED, endless));
+        }
+        if (trials.stream().anyMatch(LeakTrial::refusedFirstPage)) {
+            failures.accept("with " + SLOTS + " slots the design refuses to save the first page, "
+                    + "so leaks cannot be judged");
+        }
+        ObjectGraph.fields(designs.get().getClass()).stream()
+                .filter(LeakRule::canHoldObjects)
+                .forEach(containers::add);
+        trials.forEach(trial -> usedPlaces.addAll(trial.usedPlaces()));
+
+        // Few designs need a trial to be repeated with other tags, so that happens on demand.
+        Map<Variant, LeakTrial> reruns = new HashMap<>();
+        Function<Variant, LeakTrial> withOtherTags = variant ->
+                reruns.computeIfAbsent(variant, key -> LeakTrial.run(designs.get(), variant, OTHER_TAG_SEED, endless));
+        for (Place place : placesToClassify(trials)) {
+            addLimit(place, groupByUse(place, trials, withOtherTags));
+        }
+
+        boolean canBeFull = trials.stream().anyMatch(LeakTrial::wasFull);
+        for (Place place : FixedPools.of(designs, canBeFull)) {
+            if (!limits.containsKey(place)) {
+                unjudged.add(place.field());
+            }
+        }
     }
 
     private static boolean canHoldObjects(Field field) {
         Class<?> type = field.getType();
         Class<?> element = Objects.requireNonNullElse(type.getComponentType(), type);
-        return !element.isPrimitive()
-                && !Set.of(
-                                BitSet.class,
-                                String.class,
-                                ArchEnv.class,
-                                PageTableEnv.class,
-                                TagStorageEnv.class,
-                                Geometry.class)
-                        .contains(type);
+        return !element.isPrimitive() && !NON_CONTAINERS.contains(type);
     }
 
-    private static Use use(Trial trial, Place place, BooleanSupplier slotEntriesLeak) {
-        int boot = trial.boot().at(place);
-        // A design may create its tables at the first save, once it knows the size of the machine.
-        int afterOnePage = trial.singles().get(0).released().at(place);
-        int afterFirst = trial.first().released().at(place);
-        int afterNewSlots = trial.newSlots().released().at(place);
-        IntSummaryStatistics growth = trial.growth(place);
-        if (trial.endless().contains(place)) {
-            return Use.LEAKED;
+    /**
+     * The places that could leak: those that hold objects with many pages in swap, and those that hold several after
+     * the first page. The latter may be a free list that was filled in advance, which can lose an entry.
+     */
+    private static Set<Place> placesToClassify(List<LeakTrial> trials) {
+        Set<Place> places = new HashSet<>();
+        for (LeakTrial trial : trials) {
+            places.addAll(trial.oldSlots().swapped().objects().keySet());
+            trial.afterFirstPage().objects().forEach((place, objects) -> {
+                if (objects > 1) {
+                    places.add(place);
+                }
+            });
         }
-        if (growth.getMin() < 0
-                || growth.getMax() > 0
-                || trial.oldSlots().released().at(place) < afterNewSlots) {
-            // A batch was freed, or a cache became full.
-            return Use.REUSED;
-        }
-        int inSwap = trial.first().swapped().at(place);
-        boolean freesOnlySome = isOneForEach(inSwap - boot, trial.first())
-                && boot < afterFirst
-                && afterFirst < inSwap
-                && afterFirst < afterNewSlots;
-        boolean storeStaysFull = trial.oldSlots().saved() == 0 && afterNewSlots > boot && afterOnePage < afterNewSlots;
-        if (storeStaysFull
-                || freesOnlySome
-                || isOneForEach(trial.oldSlots().released().at(place) - afterNewSlots, trial.oldSlots())) {
-            return Use.LEAKED;
-        }
-        if (isOneForEach(afterNewSlots - afterFirst, trial.newSlots())) {
-            return slotEntriesLeak.getAsBoolean() ? Use.LEAKED : Use.REUSED;
-        }
-        if (isOneForEach(trial.first().swapped().at(place) - afterFirst, trial.first())) {
-            return Use.FREED;
-        }
-        boolean isFreeList = inSwap < afterOnePage;
-        if (isFreeList || isOneForEach(afterFirst - afterOnePage, trial.first())) {
-            return Use.REUSED;
-        }
-        // Several pages may share an object, such as a group of slots. The first round of all may create other things.
-        int withOnePage = trial.singles().get(1).swapped().at(place);
-        if (trial.mostInSwap(place) > withOnePage) {
-            return afterNewSlots <= afterOnePage ? Use.FREED : Use.REUSED;
-        }
-        return Use.BOUNDED;
+        return places;
     }
 
-    /** Some pages of a round have equal tags or fit a cache, and need no object of their own. */
-    private static boolean isOneForEach(int objects, Round round) {
-        return objects > round.saved() * 3 / 4;
-    }
-
-    private static boolean holdsTags(Field field, Trial trial, Trial withOtherTags) {
-        return trial.contents().keySet().stream()
-                .filter(place -> place.field().equals(field))
-                .anyMatch(place -> !Objects.equals(
-                        trial.contents().get(place), withOtherTags.contents().get(place)));
-    }
-
-    private void add(Place place, Map<Use, List<Trial>> uses) {
-        // With busy locks, only a leak says anything about a place.
-        uses.forEach((use, trials) -> trials.removeIf(trial -> trial.hasBusyLocks() && use != Use.LEAKED));
-        uses.values().removeIf(List::isEmpty);
-        List<Trial> freeing = uses.getOrDefault(Use.FREED, List.of());
-        boolean leaks = uses.containsKey(Use.LEAKED);
-        if (freeing.isEmpty() && !leaks) {
-            if (uses.containsKey(Use.REUSED)) {
-                unjudged.add(place.field());
+    /**
+     * Groups the trials by how they have used a place.
+     *
+     * <p>One case needs more than one trial: a place that keeps an object for each slot that was ever used. That is a
+     * leak if another trial frees those objects, or if the field holds tags and the design allocates tag buffers.
+     * Without tags, the place is just a table by slot. Without allocations, it stands for the swap device itself.
+     *
+     * @param withOtherTags gives the trial of a variant with other tags. A field that differs in it holds tags
+     */
+    private static Map<Use, List<LeakTrial>> groupByUse(
+            Place place, List<LeakTrial> trials, Function<Variant, LeakTrial> withOtherTags) {
+        boolean allocates = trials.stream().anyMatch(LeakTrial::allocated);
+        boolean isEverFreed = trials.stream().anyMatch(trial -> trial.classify(place, () -> false) == Use.FREED);
+        Map<Use, List<LeakTrial>> trialsByUse = new HashMap<>();
+        for (LeakTrial trial : trials) {
+            BooleanSupplier holdsTags = () -> trial.differsIn(place.field(), withOtherTags.apply(trial.variant()));
+            Use use = trial.classify(place, () -> isEverFreed || (allocates && holdsTags.getAsBoolean()));
+            // A trial with busy locks counts only if it leaks, since a design may defer its frees in it.
+            if (use == Use.LEAKED || !trial.hasBusyLocks()) {
+                trialsByUse.computeIfAbsent(use, key -> new ArrayList<>()).add(trial);
             }
-            return;
         }
-        List<Trial> allTrials = uses.values().stream().flatMap(List::stream).toList();
-        int boot = allTrials.get(0).boot().at(place);
-        int left;
+        return trialsByUse;
+    }
+
+    /** Gives a place its limit, or marks its field as unjudged if the trials show no reliable limit. */
+    private void addLimit(Place place, Map<Use, List<LeakTrial>> trialsByUse) {
+        List<LeakTrial> freeing = trialsByUse.getOrDefault(Use.FREED, List.of());
+        boolean leaks = trialsByUse.containsKey(Use.LEAKED);
+        if (!leaks) {
+            // If the number that is left varies, frees are deferred. The trials then show that there is a bound, but
+            // not what the bound is on every path.
+            boolean defersFrees = freeing.stream()
+                    .anyMatch(trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
+            if (trialsByUse.containsKey(Use.REUSED) || defersFrees) {
+                unjudged.add(place.field());
+                return;
+            }
+            if (freeing.isEmpty()) {
+                // The place does not grow with swap, so it needs no limit.
+                return;
+            }
+        }
+
+        List<LeakTrial> trials = trialsByUse.values().stream().flatMap(List::stream).toList();
+        int atBoot = trials.get(0).boot().at(place);
+        int allowed;
         if (leaks) {
-            // The leak may also leave a few objects in other trials. A pool would be there in all that free.
-            left = freeing.stream()
-                    .mapToInt(
-                            trial -> Math.max(boot, trial.oldSlots().released().at(place)))
+            // The leak may leave a few objects even in trials that free. A real pool would be there in all of them.
+            allowed = freeing.stream()
+                    .mapToInt(trial -> Math.max(atBoot, trial.oldSlots().released().at(place)))
                     .min()
-                    .orElse(boot);
+                    .orElse(atBoot);
             leaking.add(place.field());
-        } else if (uses.containsKey(Use.REUSED)
-                || freeing.stream()
-                        .anyMatch(trial -> trial.left(place).distinct().count() > 1)) {
-            // Frees are deferred. The workloads show that there is a bound, but not the bound on every path.
-            unjudged.add(place.field());
-            return;
         } else {
-            left = allTrials.stream().flatMapToInt(trial -> trial.left(place)).reduce(boot, Math::max);
+            allowed = trials.stream().flatMapToInt(trial -> trial.leftAfterEachRound(place)).reduce(atBoot, Math::max);
         }
-        boolean whileResident = freeing.stream()
-                .anyMatch(trial -> trial.first().resident().at(place)
-                        > trial.first().released().at(place));
-        boolean leaksWhenBusy = allTrials.stream().anyMatch(Trial::hasBusyLocks);
-        limits.put(place, new Limit(left, whileResident, leaksWhenBusy));
+        boolean whileResident = freeing.stream().anyMatch(trial -> trial.keepsObjectWhileResident(place));
+        boolean leaksWhenBusy = trials.stream().anyMatch(LeakTrial::hasBusyLocks);
+        limits.put(place, new Limit(allowed, whileResident, leaksWhenBusy));
         judged.add(place.field());
-        if (left > boot) {
+        if (allowed > atBoot) {
+            // A leak of up to this many objects would go unnoticed.
             unjudged.add(place.field());
         }
     }
 
-    /** Reports each field of the design that holds leaked objects now. */
+    /**
+     * Reports each field of the design that holds leaked objects now. Does nothing while saved tags can still have an
+     * owner, that is, while a slot is in use or a folio is isolated.
+     *
+     * @param hasBeenBusy whether a trylock of the design has failed in this run
+     */
     void check(Object design, Kernel kernel, boolean hasBeenBusy, Consumer<String> report) {
         if (judged.isEmpty() || kernel.tagAccess().anyNonPresent()) {
             return;
         }
-        // The workloads have one process and one device, and each may have a pool.
+        // The limits were learnt with one process and one swap device. A design may have a pool for each pair of them.
         int pools = kernel.geometry().mms() * kernel.geometry().devices();
         boolean anyResident = kernel.tagAccess().anyResident();
         for (Field field : judged) {
             Map<Place, Integer> objects = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
-                if (objects.getOrDefault(place, 0) > pools * limit.objects()
-                        && !(anyResident && limit.whileResident())
-                        && (!hasBeenBusy || limit.afterBusyLock())) {
+                if (limit.applies(anyResident, hasBeenBusy) && objects.getOrDefault(place, 0) > pools * limit.objects()) {
                     exceeded.add(place);
                 }
             });
@@ -376,8 +265,8 @@ final class LeakRule {
     }
 
     /**
-     * The fields that keep objects though all pages are gone, at a place that no workload has used. The workloads skip
-     * some paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
+     * Returns the fields that still hold objects though all pages are gone, at a place that no trial has used. The
+     * trials skip some paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
      */
     List<Field> leftOver(Object design, Kernel kernel) {
         if (kernel.tagAccess().anyNonPresent() || kernel.tagAccess().anyResident()) {
@@ -389,9 +278,12 @@ final class LeakRule {
                 .toList();
     }
 
-    /** One object outside a container may be a buffer that was created at its first use. */
+    /**
+     * Whether no trial accounts for these objects. A single object outside any collection is accepted, since it may be
+     * a scratch buffer that was created at its first use.
+     */
     private boolean isUnexplained(Place place, int objects) {
-        return !used.contains(place) && (objects > 1 || place.isInContainer());
+        return !usedPlaces.contains(place) && (objects > 1 || place.isInContainer());
     }
 
     /** The fields in which a leak can hide from {@link #check}. */

@@ -15,7 +15,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Copies a library's collection field by field, with the views that it has cached. */
+/**
+ * The Kryo serializer for the collections of third-party libraries, such as Guava's. Their internals are unknown, so a
+ * collection is copied field by field, together with any views of itself that it has cached.
+ *
+ * <p>Such a copy of a hash table keeps each key in its old bucket. That is wrong if the key's copy has another hash
+ * code, as with identity hash codes. So the caller must call {@link #check} after each write or read, to verify that
+ * the tables still find their keys.
+ */
 final class LibraryCollections extends Serializer<Object> {
     private static final ClassValue<List<Field>> COPIED_FIELDS = new ClassValue<>() {
         @Override
@@ -26,23 +33,33 @@ final class LibraryCollections extends Serializer<Object> {
         }
     };
 
+    /** The collections that were written or read since the last {@link #check}. */
     private final List<Object> unchecked = new ArrayList<>();
 
-    /** Any {@code AbstractMap} is covered too, since Kryo's own serializer fails on the fields of that class. */
+    /**
+     * Whether this serializer is the one for a class. That includes the user's own subclasses of {@code AbstractMap},
+     * since Kryo's field serializer fails on the fields of that class.
+     */
     static boolean covers(Class<?> type) {
         boolean isCollection = Map.class.isAssignableFrom(type) || Collection.class.isAssignableFrom(type);
         return (isCollection && ObjectGraph.isLibrary(type) || AbstractMap.class.isAssignableFrom(type))
                 && !watchesModCount(type);
     }
 
-    /** Only fail-fast iterators read this count of changes, and with it no state would ever repeat. */
+    /**
+     * Whether the field is a collection's count of modifications. It is not copied: only fail-fast iterators read it,
+     * and since it always grows, no state would ever repeat.
+     */
     private static boolean isModCount(Field field) {
         return ObjectGraph.isLibrary(field.getDeclaringClass())
                 && field.getName().equals("modCount")
                 && Modifier.isTransient(field.getModifiers());
     }
 
-    /** Whether the class is a library's iterator or sublist, which would take a copy of its collection for a change. */
+    /**
+     * Whether the class is a library's iterator or sublist. These cannot be copied: the collection's copy has lost its
+     * count of modifications, so they would report a concurrent modification.
+     */
     static boolean watchesModCount(Class<?> type) {
         return ObjectGraph.isLibrary(type)
                 && (Iterator.class.isAssignableFrom(type)
@@ -81,16 +98,17 @@ final class LibraryCollections extends Serializer<Object> {
     }
 
     /**
-     * Checks the collections that were just written or read, and returns their number. A table is copied bucket by
-     * bucket, so it loses a key whose copy has another hash code.
+     * Checks that the collections that were just written or read can find all their entries, and returns their number.
+     *
+     * @throws KryoException if one cannot
      */
     int check() {
         int count = unchecked.size();
         for (Object table : unchecked) {
-            // Makes the collection cache the views that a later inspection would.
+            // Iterate once, so that the collection caches the same views now as a later leak check would make it cache.
             ObjectGraph.children(table, (label, child) -> {});
             for (TableEntry entry : TableEntry.of(table)) {
-                if (!finds(table, entry)) {
+                if (!canLookUp(table, entry)) {
                     throw new KryoException(
                             "a " + table.getClass().getName() + " that hashes its contents by identity");
                 }
@@ -100,7 +118,7 @@ final class LibraryCollections extends Serializer<Object> {
         return count;
     }
 
-    private static boolean finds(Object table, TableEntry entry) {
+    private static boolean canLookUp(Object table, TableEntry entry) {
         Object key = entry.key();
         Object value = entry.value();
         if (table instanceof Map<?, ?> map) {

@@ -5,7 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
 
-/** Notices when a design takes a lock of its own: a monitor, a lock of the JDK, or a bit in one of its fields. */
+/**
+ * Hashes the state of everything that a design could use as a lock: monitors, the JDK's locks, and the values in its
+ * fields, which may hold a lock bit.
+ *
+ * <p>The kernel simulates a lost race by showing a hook stale page flags until the hook takes a lock (see
+ * {@code StaleTagFlags}). A change of this hash tells it that the hook may have taken a lock of the design's own.
+ */
 final class LockState {
     private static final int PRIME = 1_000_003;
 
@@ -30,7 +36,10 @@ final class LockState {
         return hash;
     }
 
-    /** The JDK's locks have no common method that tells their state, but each prints it. */
+    /**
+     * A hash of one object's own state. The JDK's locks have no common method that tells their state, but each prints
+     * it.
+     */
     private static int valueOf(Object object) {
         boolean isLock = object.getClass().getPackageName().equals(Lock.class.getPackageName());
         return isLock ? object.toString().hashCode() : ObjectGraph.shallowHash(object);

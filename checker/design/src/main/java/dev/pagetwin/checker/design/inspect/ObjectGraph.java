@@ -47,16 +47,22 @@ import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
 /**
- * Walks the objects that a design refers to. The JDK's collections count by their elements, so spare capacity and
- * internal nodes are not seen.
+ * Walks, counts and hashes the Java objects that are reachable from a design's fields, by reflection. The leak check
+ * and the copying of a design's state build on this class.
+ *
+ * <p>A walk sees a map or a collection only as its elements, so spare capacity and internal nodes do not count. It
+ * cannot read the fields of JDK classes, so {@link #children} knows the common containers by name. A walk stops at
+ * objects that are not part of the design's state, such as the kernel's services.
  */
 final class ObjectGraph {
+    private static final int HASH_MULTIPLIER = 1_000_003;
+
     private static final ClassValue<List<Field>> FIELDS = new ClassValue<>() {
         @Override
         protected List<Field> computeValue(Class<?> type) {
             List<Field> fields = new ArrayList<>();
-            for (Class<?> c = type; c != null && !isJdk(c); c = c.getSuperclass()) {
-                Stream.of(c.getDeclaredFields())
+            for (Class<?> owner = type; owner != null && !isJdk(owner); owner = owner.getSuperclass()) {
+                Stream.of(owner.getDeclaredFields())
                         .filter(field -> !Modifier.isStatic(field.getModifiers()) && field.trySetAccessible())
                         .sorted(Comparator.comparing(Field::getName))
                         .forEach(fields::add);
@@ -66,18 +72,20 @@ final class ObjectGraph {
     };
 
     /**
-     * Where an object is, whatever its key or index.
+     * A kind of position below a field, without any key or index. For a field {@code Map<Integer, Entry> saved}, the
+     * {@code tags} of all entries are at the one place with the field {@code saved} and the path {@code .value.tags}.
      *
-     * @param field the design's field that leads there
-     * @param path the way on, such as {@code .value.tags}. All nodes of a list or tree have the path of the first
+     * @param field the design's field at which the path starts
+     * @param path the labels that {@link #children} gives on the way, each after a dot
      */
     record Place(Field field, String path) {
-        /** Whether the way leads through a map, a collection or an array. */
+        /** Whether the path leads through a map, a collection or an array. */
         boolean isInContainer() {
             return path.contains(".key") || path.contains(".value") || path.contains(".element");
         }
     }
 
+    /** An object that a walk has reached, with its path and the node through which it was reached. */
     private record Node(
             Object object, String path, @Nullable Node parent) {}
 
@@ -92,12 +100,13 @@ final class ObjectGraph {
         return type.getClassLoader() == null || type.getClassLoader() == ClassLoader.getPlatformClassLoader();
     }
 
+    /** Whether the class belongs to a third-party library that the design uses. */
     static boolean isLibrary(Class<?> type) {
         ClassLoader loader = type.getClassLoader();
         return loader != null && Thrown.LIBRARY_LOADER.equals(loader.getName());
     }
 
-    /** Whether the object is the design itself, belongs to the kernel, or is a logger. */
+    /** Whether a walk must stop at this object: it is the design itself, belongs to the kernel, or is a logger. */
     static boolean isOutside(Object object, @Nullable Object design) {
         return object == design
                 || object instanceof ArchEnv
@@ -135,31 +144,41 @@ final class ObjectGraph {
     }
 
     /**
-     * Counts the objects at each place below a field of the design. A constant that fills the empty cells of an array
-     * counts once, so that the count still follows the cells in use. If it holds nothing, it counts as little as null.
+     * Counts the objects at each place below a field of the design.
+     *
+     * <p>A design may fill the unused cells of an array or list with a placeholder. So that the count still follows the
+     * cells in use, an element that occurs several times counts once, and an empty one does not count at all.
      */
     static Map<Place, Integer> count(Object design, Field field) {
         Map<Place, Integer> counts = new HashMap<>();
-        Map<Place, Set<Object>> elements = new HashMap<>();
+        Map<Place, Set<Object>> seenElements = new HashMap<>();
         walk(design, field, (place, object) -> {
-            // Equal numbers are often the same object, by chance.
-            boolean mayFillCells = place.path().endsWith(".element") && !(object instanceof Number);
-            if (mayFillCells
-                    && (holdsNothing(object)
-                            || !elements.computeIfAbsent(place, key -> identitySet())
-                                    .add(object))) {
-                return;
+            // Numbers are exempt, since equal boxed numbers are often the same object by chance.
+            boolean mayBePlaceholder = place.path().endsWith(".element") && !(object instanceof Number);
+            if (mayBePlaceholder) {
+                if (holdsNothing(object)) {
+                    return;
+                }
+                boolean isNew = seenElements.computeIfAbsent(place, key -> identitySet()).add(object);
+                if (!isNew) {
+                    return;
+                }
             }
             counts.merge(place, 1, Integer::sum);
         });
         return counts;
     }
 
+    /** Whether the object is an empty {@code Optional} or an array of length 0. */
     static boolean holdsNothing(Object object) {
         return object instanceof Optional<?> optional && optional.isEmpty()
                 || object.getClass().isArray() && Array.getLength(object) == 0;
     }
 
+    /**
+     * Walks breadth first. The visitor gets the path and the target of every reference, so it may see an object several
+     * times, but the walk enters each object only once.
+     */
     private static void walkFrom(@Nullable Object start, @Nullable Object design, BiConsumer<String, Object> visitor) {
         Set<Object> seen = identitySet();
         Deque<Node> queue = new ArrayDeque<>();
@@ -175,7 +194,7 @@ final class ObjectGraph {
             if (!(node.object() instanceof Number) && seen.add(node.object())) {
                 children(node.object(), (label, child) -> {
                     if (child != null) {
-                        queue.add(below(node, label, child));
+                        queue.add(childNode(node, label, child));
                     }
                 });
             }
@@ -186,17 +205,25 @@ final class ObjectGraph {
         return Collections.newSetFromMap(new IdentityHashMap<>());
     }
 
-    private static Node below(Node parent, String label, Object child) {
-        for (Node above = parent; above != null; above = above.parent()) {
-            if (above.object().getClass() == child.getClass()
+    /**
+     * Creates the node of a child. In a linked list or a tree, paths would grow without limit. So a child that has the
+     * class of one of its ancestors takes that ancestor's path, and all nodes of the structure share one place.
+     */
+    private static Node childNode(Node parent, String label, Object child) {
+        for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
+            if (ancestor.object().getClass() == child.getClass()
                     && !fields(child.getClass()).isEmpty()
                     && !(child instanceof Iterable)) {
-                return new Node(child, above.path(), above.parent());
+                return new Node(child, ancestor.path(), ancestor.parent());
             }
         }
         return new Node(child, parent.path() + "." + label, parent);
     }
 
+    /**
+     * Gives the visitor each object that this one refers to directly, with a label: "key", "value" or "element" for the
+     * contents of a container, and otherwise the name of the field.
+     */
     static void children(Object object, BiConsumer<String, @Nullable Object> visitor) {
         if (object instanceof Map<?, ?> map) {
             map.forEach((key, value) -> {
@@ -251,15 +278,23 @@ final class ObjectGraph {
                 .toList();
     }
 
-    /** A hash of an object and all that it refers to, short of the design. It does not depend on addresses. */
+    /**
+     * A hash of an object and all that it refers to, without following references back to the design. The hash does not
+     * depend on addresses.
+     */
     static long hash(@Nullable Object start, @Nullable Object design) {
         long[] hash = {0};
         walkFrom(
-                start, design, (path, object) -> hash[0] = hash[0] * 1_000_003 + path.hashCode() + shallowHash(object));
+                start, design, (path, object) -> {
+            hash[0] = hash[0] * HASH_MULTIPLIER + path.hashCode() + shallowHash(object);
+        });
         return hash[0];
     }
 
-    /** A hash of the values in the object itself. */
+    /**
+     * A hash of the value of a number, a string, an array of primitives or a similar JDK object. Any other object gives
+     * 0, since its state lies in its children.
+     */
     static int shallowHash(Object object) {
         if (object.getClass().isArray() && !(object instanceof Object[])) {
             return Arrays.deepHashCode(new Object[] {object});
@@ -300,6 +335,7 @@ final class ObjectGraph {
         return bytes.toByteArray();
     }
 
+    /** Shows each object to a visitor, and writes an empty string in place of one that must be left out. */
     private static final class VisitingStream extends ObjectOutputStream {
         private final Consumer<Object> visitor;
 

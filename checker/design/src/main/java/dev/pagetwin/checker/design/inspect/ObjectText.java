@@ -21,7 +21,10 @@ import org.eclipse.collections.api.RichIterable;
 
 /** Prints a design's objects in a few words. The text has no addresses, and no {@code toString} of the design runs. */
 public final class ObjectText {
+    /** How many levels of nested objects are shown. */
     private static final int DEPTH = 2;
+
+    /** How many fields or list elements of an object are shown. */
     private static final int PARTS_SHOWN = 4;
     private static final int MAX_LENGTH = 60;
     private static final List<String> HEX_BYTES = IntStream.range(0, 256)
@@ -60,6 +63,7 @@ public final class ObjectText {
         if (value instanceof Enum<?> constant) {
             return constant.name();
         }
+        // A long that does not fit into an int is probably a PTE or packed tags, and reads better in hex.
         if (value instanceof Long word && word != word.intValue()) {
             return "0x" + Long.toHexString(word);
         }
@@ -102,8 +106,9 @@ public final class ObjectText {
     }
 
     /**
-     * Whether the object is described by its fields. A collection that the user wrote is, since its iterator may be
-     * wrong.
+     * Whether the object is described by its fields, and not by its elements. That holds for any object with fields,
+     * except the collections of the JDK and of libraries, and subclasses of those. A collection that the user wrote
+     * from scratch is described by its fields, since its iterator may be wrong.
      */
     static boolean hasFields(Object object) {
         Class<?> base = object.getClass();

@@ -5,7 +5,10 @@ import java.lang.reflect.Field;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A design's {@code leakedTags}, which judges the fields that {@link LeakRule} cannot. */
+/**
+ * Decides whether a design's own {@code leakedTags} method covers the fields in which {@link LeakRule} cannot find
+ * leaks, and tells the author how to write that method if not.
+ */
 final class OwnLeakCheck {
     private final LeakCheckCode code;
 
@@ -14,8 +17,11 @@ final class OwnLeakCheck {
     }
 
     /**
-     * The given fields that the method does not judge. A pool spans several fields, of which the method may need only
-     * one. So it judges all that its class can know, if it reads any of them and can report something.
+     * Returns those of the given fields that the method does not cover.
+     *
+     * <p>A pool spans several fields, of which the method may need to read only one. So if it reads any of the fields
+     * and can report something, it is trusted with all fields of its class and superclasses. Fields that a subclass
+     * adds stay uncovered.
      */
     List<Field> uncovered(Class<?> design, List<Field> fields) {
         if (!code.canReport() || fields.stream().map(Field::getName).noneMatch(code.fieldsRead()::contains)) {

@@ -13,14 +13,21 @@ import java.util.function.ObjLongConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A hash by which two loads of a class can compare their objects. It covers values and the names of classes, but no
- * addresses.
+ * Hashes an object graph so that the result is the same in different class loaders. The hash covers values and the
+ * names of classes, but no addresses. {@link TestStatics} uses it to compare a static field with its copy in a reloaded
+ * class.
  */
 final class PortableHash {
+    private static final int HASH_MULTIPLIER = 1_000_003;
+
+    /** Matches the identity hash code in the text of {@code Object.toString}. */
+    private static final String IDENTITY_HASH = "@\\p{XDigit}+";
+
     private PortableHash() {}
 
     /**
-     * Sums a hash of each object and the path to it. It goes level by level, so the order within a hash table has no
+     * Adds up one hash for each reference, made from its target and the path to it. The walk goes one depth at a time,
+     * and keeps the objects of that depth with the hashes of their paths. So the order within a hash table has no
      * effect.
      */
     static long of(@Nullable Object start) {
@@ -39,6 +46,7 @@ final class PortableHash {
         return sum[0];
     }
 
+    /** Queues an object for the next depth, and returns its contribution to the sum. */
     private static long visit(@Nullable Object object, long path, Map<Object, Long> level) {
         if (object == null || Loggers.isLogger(object.getClass())) {
             return 0;
@@ -47,7 +55,10 @@ final class PortableHash {
         return mix(path, shallow(object));
     }
 
-    /** A child's label is its position or, in a table without an order, its key. */
+    /**
+     * Visits each child with a number that identifies the edge to it: its position or, in an unordered table, the hash
+     * of its key.
+     */
     private static void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         boolean ordered = parent instanceof LinkedHashMap || parent instanceof LinkedHashSet;
         if (!ordered && (parent instanceof Map || parent instanceof Set)) {
@@ -62,6 +73,10 @@ final class PortableHash {
         }
     }
 
+    /**
+     * A hash of the object's class and its own value. A lambda's class has no stable name, so its host class stands for
+     * it.
+     */
     private static long shallow(Object object) {
         Class<?> type = object.getClass();
         String text = type.isHidden() ? type.getNestHost().getName() : type.getName();
@@ -70,12 +85,13 @@ final class PortableHash {
                 || object instanceof Optional;
         if (ObjectGraph.isJdk(type) && ObjectGraph.isOpaque(object) && !type.isHidden() && !isHolder) {
             // The fields of a Duration or a Pattern cannot be read, but are printed.
-            text += object.toString().replaceAll("@\\p{XDigit}+", "");
+            text += object.toString().replaceAll(IDENTITY_HASH, "");
         }
         return mix(text.hashCode(), ObjectGraph.shallowHash(object));
     }
 
+    /** Combines two hashes. {@link SplittableRandom} only serves to mix the bits. */
     private static long mix(long first, long second) {
-        return new SplittableRandom(1_000_003 * first + second).nextLong();
+        return new SplittableRandom(HASH_MULTIPLIER * first + second).nextLong();
     }
 }

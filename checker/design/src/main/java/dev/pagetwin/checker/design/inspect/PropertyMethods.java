@@ -16,9 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
-/** The methods of a design's class that have one of the annotations {@link Always} and {@link Sometimes}. */
+/**
+ * Finds and calls the methods of a design that have one annotation, either {@link Always} or {@link Sometimes}. Each
+ * method is a property of the design, named after the method with a capital first letter.
+ */
 final class PropertyMethods {
+    /** The names that a counterexample file can record. */
+    private static final Pattern VALID_NAME = Pattern.compile("[A-Z][A-Za-z0-9]{0,59}");
+
     private final Map<String, Method> methods = new TreeMap<>();
 
     /** @throws BadInput if a method has a wrong signature, or a name that is taken or unfit for a counterexample */
@@ -28,24 +35,26 @@ final class PropertyMethods {
         for (Class<?> type = design; type != null; type = type.getSuperclass()) {
             candidates.addAll(List.of(type.getDeclaredMethods()));
         }
-        for (Method method : candidates.stream()
+        List<Method> annotated = candidates.stream()
                 .distinct()
-                .filter(m -> m.isAnnotationPresent(annotation) && !m.isBridge())
-                .toList()) {
+                .filter(method -> method.isAnnotationPresent(annotation) && !method.isBridge())
+                .toList();
+        for (Method method : annotated) {
             String name = Character.toUpperCase(method.getName().charAt(0))
                     + method.getName().substring(1);
             String where =
                     design.getName() + "." + method.getName() + ": found @" + annotation.getSimpleName() + " on ";
             List<Class<?>> parameters = List.of(method.getParameterTypes());
-            if (method.getReturnType() != boolean.class
-                    || !parameters.isEmpty() && !parameters.equals(List.of(Machine.class))) {
+            boolean hasValidParameters = parameters.isEmpty() || parameters.equals(List.of(Machine.class));
+            if (method.getReturnType() != boolean.class || !hasValidParameters) {
                 throw new BadInput(
                         where + "another signature, expected a boolean method without arguments or with a Machine");
             }
-            Method override = methods.putIfAbsent(name, method);
-            boolean overloaded = override != null
-                    && (override.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));
-            if (!name.matches("[A-Z][A-Za-z0-9]{0,59}") || isBuiltIn(name) || overloaded) {
+            // An earlier method of this name is fine if it overrides this one. A private method cannot be overridden.
+            Method earlier = methods.putIfAbsent(name, method);
+            boolean clashes = earlier != null
+                    && (earlier.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));
+            if (!VALID_NAME.matcher(name).matches() || isBuiltIn(name) || clashes) {
                 throw new BadInput(
                         where + "this name, expected one of up to 60 letters and digits that no other property has");
             }

@@ -11,9 +11,15 @@ import java.util.Map;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
-/** Copies a read-write lock by its hold counts, and each of its two halves as a reference to it. */
+/**
+ * The Kryo serializer for a {@link ReentrantReadWriteLock} and its two halves, the read lock and the write lock. The
+ * whole lock is saved as its hold counts, and a half as a reference to the whole.
+ */
 final class ReadWriteLocks extends Serializer<Object> {
-    /** A half does not tell its lock, so it can be saved only after that. */
+    /**
+     * The lock of each half, for the locks saved so far. A half has no getter for its lock, so it can be saved only
+     * after it.
+     */
     private final Map<Object, ReentrantReadWriteLock> byHalf = new IdentityHashMap<>();
 
     static boolean covers(Class<?> type) {

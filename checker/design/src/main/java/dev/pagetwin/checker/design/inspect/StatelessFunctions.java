@@ -19,10 +19,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Saves a logger, or a lambda or JDK comparator that captures only constants, by a name. This covers those that a
- * design makes after boot or keeps deep inside a collection. The names are valid only in this process.
+ * The Kryo serializer for objects that cannot be copied, and need not be since they have no state: loggers, and lambdas
+ * or JDK comparators that capture only constants.
+ *
+ * <p>A save writes a name that is derived from the object's class and what it has captured, and puts the object into a
+ * table under that name. A load takes it from the table, so it works only in the same process. {@link FieldCopier}
+ * already shares the lambdas that exist at boot. This class handles those that a design creates later.
  */
 final class StatelessFunctions extends Serializer<Object> {
+    /** The table from names to objects, one for each design class. */
     private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {
         @Override
         protected Map<String, Object> computeValue(Class<?> design) {
@@ -60,6 +65,11 @@ final class StatelessFunctions extends Serializer<Object> {
         return function;
     }
 
+    /**
+     * Derives a name that is equal for interchangeable objects. Recurses into what a function has captured.
+     *
+     * @throws KryoException if the object has state
+     */
     private static String name(@Nullable Object object) {
         if (object == null) {
             return "null";

@@ -56,7 +56,10 @@ final class StaticState {
         });
     }
 
-    /** These locks do not tell their owner, so a wait for another thread of the search would look like a deadlock. */
+    /**
+     * Refuses a static semaphore, read-write lock or stamped lock. The threads of a search would share it. Such a lock
+     * does not tell its owner, so a wait for another thread would look like a deadlock of the design.
+     */
     private static void refuseSharedLocks(Field field) {
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
             if (object instanceof Semaphore || object instanceof ReadWriteLock || object instanceof StampedLock) {

@@ -30,17 +30,39 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Swaps many tagged pages out and releases them, on one instance of a design, and counts its objects meanwhile. */
+/**
+ * Drives one instance of a design through many swap-outs, and counts the Java objects that the design holds meanwhile.
+ * {@link LeakTrial} and {@link FixedPools} use the counts to learn where the design keeps saved tags.
+ *
+ * <p>The workload boots a kernel of its own and calls its steps directly. No specification runs beside it, so no tags
+ * are checked. The unit of work is a {@linkplain #round round}:
+ *
+ * <ol>
+ *   <li>Each page is mapped, given tags, and swapped out. All pages pass through the same frame.
+ *   <li>Each page follows the {@link ReleasePath} of the workload's {@link Variant}, and is unmapped.
+ * </ol>
+ */
 final class SwapWorkload {
-    /** The pages that are in swap together.  */
+    /** The number of pages of a full round, which are all in swap at the same time. */
     static final int PAGES = 256;
 
     private static final int MM = 0;
     private static final int CHILD = 1;
     private static final int FRAME = 0;
     private static final int SPARE_FRAME = 1;
+    private static final int SWAP_DEVICE = 0;
+    private static final int TAG_VALUES = 16;
 
-    /** The tags of a page. A design may store each kind in another place. */
+    /** The tag granules of a page in a small model. */
+    static final int SMALL_PAGE_GRANULES = 4;
+
+    /** The tag granules of a real 4 KiB page. */
+    static final int REAL_PAGE_GRANULES = 256;
+
+    /** The value of {@link Variant#busyLock} if every trylock succeeds. */
+    static final int NO_BUSY_LOCK = 0;
+
+    /** The pattern of a page's tags. A design that compresses tags may store each pattern in another place. */
     enum TagKind {
         RANDOM,
         TWO_RUNS,
@@ -49,10 +71,10 @@ final class SwapWorkload {
     }
 
     /**
-     * What happens to a page between its swap-out and its munmap. A design may keep an object for the page on any of
-     * these ways.
+     * What happens to a page between its swap-out and its munmap. A design may forget to free the page's saved tags on
+     * any of these paths.
      */
-    enum Way {
+    enum ReleasePath {
         /** Nothing: the swap entry is zapped. */
         ZAP,
         FAULT,
@@ -74,43 +96,59 @@ final class SwapWorkload {
     }
 
     /**
-     * @param busyLock which trylock fails on the way of every second page, from 1; or 0 for none
-     * @param stride the distance between the slots of two pages, and between their addresses
+     * The settings of a workload.
+     *
+     * @param shmem whether the pages belong to a shmem file instead of private anonymous memory
+     * @param granules the tag granules of a page
+     * @param busyLock the number, from 1, of the trylock that fails while every second page is released; or
+     *     {@link #NO_BUSY_LOCK}
+     * @param stride the distance between the slots of two consecutive pages, and between their addresses
      */
-    record Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock, int stride) {
-        Variant(boolean shmem, Way way, TagKind tags, int granules, int busyLock) {
-            this(shmem, way, tags, granules, busyLock, 1);
+    record Variant(boolean shmem, ReleasePath path, TagKind tags, int granules, int busyLock, int stride) {
+        /** A variant with adjacent pages and without busy locks. */
+        Variant(boolean shmem, ReleasePath path, TagKind tags, int granules) {
+            this(shmem, path, tags, granules, NO_BUSY_LOCK, /* stride= */ 1);
         }
 
         /**
-         * The two usual ways meet every kind of page, and busy locks. The others get private pages with tags that no
-         * store can compress.
+         * The variants that every design runs. The two common paths, zap and fault, are combined with every kind of
+         * page, and with busy locks if the design uses trylocks. The other paths run with one kind of page.
          */
         static List<Variant> all(boolean triesLocks) {
             Set<Variant> variants = new LinkedHashSet<>();
             for (TagKind tags : TagKind.values()) {
-                for (int granules : List.of(4, 256)) {
+                for (int granules : List.of(SMALL_PAGE_GRANULES, REAL_PAGE_GRANULES)) {
                     for (boolean shmem : List.of(false, true)) {
-                        variants.add(new Variant(shmem, Way.ZAP, tags, granules, 0));
-                        variants.add(new Variant(shmem, Way.FAULT, tags, granules, 0));
+                        variants.add(new Variant(shmem, ReleasePath.ZAP, tags, granules));
+                        variants.add(new Variant(shmem, ReleasePath.FAULT, tags, granules));
                     }
                 }
             }
-            Stream.of(Way.values()).forEach(way -> variants.add(dense(way, 0)));
-            // With gaps between them, the pages do not merge into one extent.
-            variants.add(new Variant(/* shmem= */ false, Way.ZAP, TagKind.RANDOM, 256, 0, 2));
-            for (int number = 1; triesLocks && number <= BusyLock.MOST_TRYLOCKS; number++) {
-                variants.addAll(List.of(dense(Way.ZAP, number), dense(Way.FAULT, number)));
+            for (ReleasePath path : ReleasePath.values()) {
+                variants.add(incompressible(path, NO_BUSY_LOCK, /* stride= */ 1));
+            }
+            // With gaps between the pages, a design cannot merge them into one extent.
+            variants.add(incompressible(ReleasePath.ZAP, NO_BUSY_LOCK, /* stride= */ 2));
+            if (triesLocks) {
+                for (int busyLock = 1; busyLock <= BusyLock.MOST_TRYLOCKS; busyLock++) {
+                    variants.add(incompressible(ReleasePath.ZAP, busyLock, /* stride= */ 1));
+                    variants.add(incompressible(ReleasePath.FAULT, busyLock, /* stride= */ 1));
+                }
             }
             return List.copyOf(variants);
         }
 
-        private static Variant dense(Way way, int busyLock) {
-            return new Variant(/* shmem= */ false, way, TagKind.RANDOM, 256, busyLock);
+        /** A variant with private pages of real size, whose random tags no design can compress. */
+        private static Variant incompressible(ReleasePath path, int busyLock, int stride) {
+            return new Variant(/* shmem= */ false, path, TagKind.RANDOM, REAL_PAGE_GRANULES, busyLock, stride);
+        }
+
+        boolean hasBusyLock() {
+            return busyLock != NO_BUSY_LOCK;
         }
     }
 
-    /** The number of objects at each place. */
+    /** The number of objects that the design holds at each {@linkplain ObjectGraph.Place place}, at one moment. */
     record Census(Map<ObjectGraph.Place, Integer> objects) {
         /** The places that have more objects than before. */
         Set<ObjectGraph.Place> grownSince(Census earlier) {
@@ -124,68 +162,16 @@ final class SwapWorkload {
         }
     }
 
-    /**
-     * What the objects at one place hold.
-     *
-     * @param hash depends on their values and their order
-     * @param marks the number of objects, in which a bit set or an array of numbers counts once for each bit that is
-     *     set
-     */
-    record Contents(long hash, long marks) {
-        static Contents of(Object object) {
-            // The JDK's hashes of bitmaps cannot tell a full word from an empty one.
-            Object value = object instanceof long[] words ? BitSet.valueOf(words) : object;
-            if (value instanceof BitSet bits) {
-                return new Contents(Arrays.hashCode(bits.stream().toArray()), bits.cardinality());
-            }
-            return new Contents(ObjectGraph.shallowHash(object), marks(object));
-        }
-
-        private static long marks(Object object) {
-            if (object instanceof byte[] bytes) {
-                return BitSet.valueOf(bytes).cardinality();
-            }
-            if (object instanceof StringBuilder || object instanceof StringBuffer) {
-                return ((CharSequence) object).length();
-            }
-            if (object instanceof ByteArrayOutputStream stream) {
-                return stream.size();
-            }
-            if (ObjectGraph.holdsNothing(object)) {
-                return 0;
-            }
-            if (object instanceof ByteBuffer buffer) {
-                return BitSet.valueOf(buffer.duplicate().clear()).cardinality();
-            }
-            if (!object.getClass().isArray()
-                    || object instanceof Object[]
-                    || object instanceof float[]
-                    || object instanceof double[]) {
-                return 1;
-            }
-            long marks = 0;
-            for (int i = 0; i < Array.getLength(object); i++) {
-                if (object instanceof boolean[] flags) {
-                    marks += flags[i] ? 1 : 0;
-                } else {
-                    marks += Long.bitCount(Array.getLong(object, i));
-                }
-            }
-            return marks;
-        }
-
-        Contents followedBy(Contents next) {
-            return new Contents(hash * 1_000_003 + next.hash, marks + next.marks);
-        }
-    }
+    
 
     /**
-     * The design's objects during one round.
+     * The result of one round.
      *
-     * @param saved the pages that reached swap; a full store refuses the others
-     * @param swapped with all of them in swap
-     * @param resident with swap empty, and the last page still mapped if it was read back
-     * @param released with all of them gone
+     * @param saved the number of pages that reached swap. A design whose store is full refuses the others
+     * @param swapped the census with all those pages in swap
+     * @param resident the census with swap empty and the last page still mapped. If the release path does not swap
+     *     pages in, this equals {@code released}
+     * @param released the census after all pages are unmapped
      */
     record Round(int saved, Census swapped, Census resident, Census released) {}
 
@@ -195,23 +181,28 @@ final class SwapWorkload {
     private final Kernel kernel;
     private final JavaLocks locks;
 
-    /** @param pages the largest round. The machine has slots for two such rounds, and addresses for three */
+    /**
+     * Boots a kernel with the design.
+     *
+     * @param pages the size of the largest round. The machine has slots for two such rounds, and addresses for three
+     * @param seed the seed of the pages' tags
+     */
     SwapWorkload(ArchHooks design, Variant variant, int pages, long seed) {
         this.design = design;
         this.variant = variant;
         this.locks = new DesignLocks(design, List.of()).locks();
         this.random = new SplittableRandom(seed);
         Geometry geometry = new Geometry(
-                2,
-                3 * pages * variant.stride() + 1,
-                2,
-                2 * pages * variant.stride(),
+                /* mms= */ 2,
+                /* vas= */ 3 * pages * variant.stride() + 1, // the last address is the target of mremap
+                /* frames= */ 2,
+                /* slots= */ 2 * pages * variant.stride(),
                 variant.granules(),
-                variant.shmem() ? 3 * pages : 0,
-                0,
-                1,
-                1,
-                List.of());
+                /* offsets= */ variant.shmem() ? 3 * pages : 0,
+                /* order= */ 0,
+                /* devices= */ 1,
+                /* cont= */ 1,
+                /* regions= */ List.of());
         HangDetector.begin(geometry);
         this.kernel = new Kernel(
                 geometry,
@@ -225,21 +216,24 @@ final class SwapWorkload {
         random = new SplittableRandom(seed);
     }
 
+    /** Counts the objects that the design holds now. */
     Census census() {
         Map<ObjectGraph.Place, Integer> objects = new HashMap<>();
         ObjectGraph.fields(design.getClass()).forEach(field -> objects.putAll(ObjectGraph.count(design, field)));
         return new Census(objects);
     }
 
-    Map<ObjectGraph.Place, Contents> contents() {
-        Map<ObjectGraph.Place, Contents> contents = new HashMap<>();
+    /** Summarises the values that the design holds now at each place. */
+    Map<ObjectGraph.Place, PlaceContents> contents() {
+        Map<ObjectGraph.Place, PlaceContents> contents = new HashMap<>();
         for (Field field : ObjectGraph.fields(design.getClass())) {
             ObjectGraph.walk(
-                    design, field, (place, object) -> contents.merge(place, Contents.of(object), Contents::followedBy));
+                    design, field, (place, object) -> contents.merge(place, PlaceContents.of(object), PlaceContents::followedBy));
         }
         return contents;
     }
 
+    /** Whether the design has ever asked the kernel for a tag buffer. */
     boolean hasAllocated() {
         return kernel.tagAccess().hasAllocated();
     }
@@ -250,7 +244,7 @@ final class SwapWorkload {
         Census swapped = census();
         List<Census> resident = new ArrayList<>();
         releaseAll(firstVa, firstSlot, pages, () -> {
-            if (variant.way().swapsIn()) {
+            if (variant.path().swapsIn()) {
                 resident.add(census());
             }
         });
@@ -264,45 +258,49 @@ final class SwapWorkload {
         releaseAll(firstVa, firstSlot, pages, () -> {});
     }
 
-    /** Returns how many pages have reached swap. */
+    /** The first half of a round: swaps the pages out, and returns how many have reached swap. */
     int swapOutAll(int firstVa, int firstSlot, int pages) {
         int saved = 0;
         for (int i = 0; i < pages; i++) {
             int va = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
             LongSupplier swapOut = () -> swapOut(va, slot) ? 1 : 0;
-            // A save that meets a busy lock may fail, and its page would test nothing.
-            saved += (int) (variant.busyLock() == 0 ? swapOut.getAsLong() : locks.inStep(swapOut));
+            // No trylock fails here, even with busy locks: the save might fail too, and its page would test nothing.
+            saved += (int) (variant.hasBusyLock() ? locks.inStep(swapOut) : swapOut.getAsLong());
         }
         return saved;
     }
 
-    private void releaseAll(int firstVa, int firstSlot, int pages, Runnable beforeLastUnmap) {
-        if (variant.way() == Way.FORK) {
+    /** The second half of a round: takes each page along the release path, and unmaps it. */
+    private void releaseAll(int firstVa, int firstSlot, int pages, Runnable beforeLastMunmap) {
+        if (variant.path() == ReleasePath.FORK) {
             forkAndExit();
-        } else if (variant.way() == Way.SWAPOFF) {
-            kernel.swapoff.swapoff(0);
+        } else if (variant.path() == ReleasePath.SWAPOFF) {
+            kernel.swapoff.swapoff(SWAP_DEVICE);
         }
         for (int i = 0; i < pages; i++) {
             HangDetector.begin(kernel.geometry());
-            int first = (firstVa + i) * variant.stride();
+            int originalVa = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
-            int va = (int) work(first, () -> takeWay(first, slot));
+            int va = (int) withBusyLock(originalVa, () -> followPath(originalVa, slot));
             if (i == pages - 1) {
-                beforeLastUnmap.run();
+                beforeLastMunmap.run();
             }
-            work(first, () -> unmap(va));
+            withBusyLock(originalVa, () -> unmap(va));
         }
-        if (variant.way() == Way.SWAPOFF) {
-            kernel.swapoff.finish(0);
-            kernel.swapon.swapon(0);
+        if (variant.path() == ReleasePath.SWAPOFF) {
+            kernel.swapoff.finish(SWAP_DEVICE);
+            kernel.swapon.swapon(SWAP_DEVICE);
         }
         if (kernel.tagAccess().anyNonPresent()) {
             throw new IllegalStateException("a slot is still in use");
         }
     }
 
-    /** If the design refuses to save, the kernel rejects the later steps, and the page is freed. */
+    /**
+     * Maps a page, tags it and swaps it out. Returns whether it has reached swap. If the design refuses to save the
+     * tags, the kernel rejects the later steps, and the page is unmapped again.
+     */
     private boolean swapOut(int va, int slot) {
         HangDetector.begin(kernel.geometry());
         if (variant.shmem()) {
@@ -321,8 +319,8 @@ final class SwapWorkload {
             kernel.reclaim.unmap(MM, va, /* dupFails= */ false, FailNth.NEVER);
         }
         kernel.reclaim.writeback(FRAME, FailNth.NEVER);
-        if (variant.way() == Way.FAULT && !variant.shmem()) {
-            // A fault that finds the page in the swap cache restores tags that it still has.
+        if (variant.path() == ReleasePath.FAULT && !variant.shmem()) {
+            // Also cover a fault that finds the page still in the swap cache, and then reclaim the page again.
             kernel.reclaim.putback(FRAME);
             kernel.swapIn.lookup(MM, va);
             kernel.swapIn.map(MM);
@@ -339,10 +337,10 @@ final class SwapWorkload {
 
     private void storeTags(int va) {
         if (variant.tags() != TagKind.ZERO) {
-            kernel.tagRange.tagRange(MM, va, TagSpan.ALL, random.nextInt(16));
+            kernel.tagRange.tagRange(MM, va, TagSpan.ALL, random.nextInt(TAG_VALUES));
         }
         if (variant.tags() == TagKind.TWO_RUNS) {
-            kernel.tagRange.tagRange(MM, va, TagSpan.HALF, random.nextInt(16));
+            kernel.tagRange.tagRange(MM, va, TagSpan.HALF, random.nextInt(TAG_VALUES));
         }
         if (variant.tags() == TagKind.RANDOM) {
             byte[] packed = new byte[kernel.geometry().tagBytes()];
@@ -351,9 +349,9 @@ final class SwapWorkload {
         }
     }
 
-    /** Returns the page's address afterwards. */
-    private int takeWay(int va, int slot) {
-        switch (variant.way()) {
+    /** Takes one page along the release path, and returns its address afterwards. Only mremap changes that. */
+    private int followPath(int va, int slot) {
+        switch (variant.path()) {
             case FAULT, FAULT_BYPASSING_SWAP_CACHE -> swapIn(va);
             case READAHEAD -> kernel.readahead.readahead(slot, FRAME);
             case READAHEAD_AND_DROP -> {
@@ -393,21 +391,24 @@ final class SwapWorkload {
 
     private void forkAndExit() {
         kernel.fork.fork(MM, CHILD);
-        repeat(() -> kernel.fork.copyPte(MM, /* dupFails= */ false));
+        repeatUntilDone(() -> kernel.fork.copyPte(MM, /* dupFails= */ false));
         kernel.exit.exit(CHILD);
-        repeat(() -> kernel.zap.zap(CHILD));
+        repeatUntilDone(() -> kernel.zap.zap(CHILD));
     }
 
     /** Takes the steps of a call until it is over. */
-    private void repeat(LongSupplier step) {
+    private void repeatUntilDone(LongSupplier step) {
         do {
             HangDetector.begin(kernel.geometry());
         } while (step.getAsLong() == ResultCode.OK);
     }
 
-    /** Does one part of the work on a page, with its busy lock if it has one. Returns the result. */
-    private long work(int va, LongSupplier part) {
-        if (variant.busyLock() == 0) {
+    /**
+     * Runs a part of a page's release, and returns its result. If the variant has a busy lock, that trylock fails for
+     * the pages at even addresses.
+     */
+    private long withBusyLock(int va, LongSupplier part) {
+        if (!variant.hasBusyLock()) {
             return part.getAsLong();
         }
         LockRace race = new LockRace(variant.busyLock());
@@ -421,7 +422,7 @@ final class SwapWorkload {
             kernel.shmem.swapIn(MM);
         } else {
             kernel.swapIn.lookup(MM, va);
-            kernel.swapIn.read(MM, FRAME, /* bypass= */ variant.way() == Way.FAULT_BYPASSING_SWAP_CACHE);
+            kernel.swapIn.read(MM, FRAME, /* bypass= */ variant.path() == ReleasePath.FAULT_BYPASSING_SWAP_CACHE);
             kernel.swapIn.map(MM);
             kernel.freeSwap.freeSwap(FRAME);
         }

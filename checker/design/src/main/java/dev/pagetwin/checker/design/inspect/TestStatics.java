@@ -25,14 +25,26 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Refuses a design whose test has set one of its static fields. The design runs in reloaded classes, which would have
- * the field's default. So the test's copy of each field must be as its class initialises it, or as the design itself
- * leaves it, as with a table that is built on first use. Thread-safe.
+ * Detects that a JUnit test has set a static field of its design, and refuses the design then. pagetwin runs a design
+ * in reloaded classes, in which the field has its default again, so the test would silently check another configuration
+ * than it means to. Thread-safe.
+ *
+ * <p>Each static field exists in three copies, in three class loaders:
+ *
+ * <ul>
+ *   <li>the test's copy, which is being checked;
+ *   <li>a fresh copy, which has the value that the class's initialiser gives it;
+ *   <li>the inspected copy, in which the design has run. It differs from the fresh one if the design fills the field
+ *       itself, as with a table that is built on first use.
+ * </ul>
+ *
+ * <p>The test's copy counts as unset if it equals one of the other two, as far as {@link PortableHash} can tell.
  */
 public final class TestStatics {
     /** For a design that no test has loaded before. */
     public static final TestStatics NONE = new TestStatics(Map.of());
 
+    /** For the test's copy of each field, a predicate that accepts the values that count as unset. */
     private final Map<Field, Predicate<@Nullable Object>> isUnsetByField;
 
     private TestStatics(Map<Field, Predicate<@Nullable Object>> isUnsetByField) {
@@ -49,6 +61,7 @@ public final class TestStatics {
      */
     public static TestStatics of(
             StaticReads code, ClassLoader test, ClassLoader fresh, Collection<Class<?>> inspected) {
+        // The fresh copy of each field to check, and whether the design reads it only through computeIfAbsent.
         Map<Field, Boolean> isCacheByField = new TreeMap<>(Comparator.comparing(Field::toString));
         for (StaticReads.Read read : code.reads()) {
             fields(read.className(), fresh).stream()
@@ -63,13 +76,9 @@ public final class TestStatics {
         Map<Field, Predicate<@Nullable Object>> isUnsetByField = new LinkedHashMap<>();
         isCacheByField.forEach((field, isCache) -> {
             refuseReplaceableLambda(field);
-            Field used = inspected.stream()
-                    .filter(type ->
-                            type.getName().equals(field.getDeclaringClass().getName()))
-                    .map(type -> copyIn(type.getClassLoader(), field))
-                    .findFirst()
-                    .orElse(field);
-            isUnsetByField.put(copyIn(test, field), isUnset(read(field), read(used), isCache && !used.equals(field)));
+            Field inspectedCopy = findInspectedCopy(field, inspected);
+            boolean isUsedCache = isCache && !inspectedCopy.equals(field);
+            isUnsetByField.put(copyIn(test, field), unsetValues(read(field), read(inspectedCopy), isUsedCache));
         });
         return new TestStatics(isUnsetByField);
     }
@@ -87,29 +96,58 @@ public final class TestStatics {
         });
     }
 
-    private static Predicate<@Nullable Object> isUnset(
+    /** The inspected copy of a fresh field, or the fresh field itself if the design has never loaded its class. */
+    private static Field findInspectedCopy(Field field, Collection<Class<?>> inspected) {
+        for (Class<?> type : inspected) {
+            if (type.getName().equals(field.getDeclaringClass().getName())) {
+                return copyIn(type.getClassLoader(), field);
+            }
+        }
+        return field;
+    }
+
+    /**
+     * Returns a predicate that accepts the values of a field that count as unset.
+     *
+     * @param initial the value of the fresh copy
+     * @param used the value of the inspected copy
+     * @param isCache whether the design has used the field, and only through {@code computeIfAbsent}
+     */
+    private static Predicate<@Nullable Object> unsetValues(
             @Nullable Object initial, @Nullable Object used, boolean isCache) {
         if (isCache && initial instanceof Map<?, ?> map && map.isEmpty() && used != null) {
-            // Other keys do not matter: a lookup of one would change the field, which StaticState refuses.
-            Map<Long, Long> lookedUp = entries(used);
-            return value -> value != null
-                    && entries(value).entrySet().stream()
-                            .allMatch(entry -> lookedUp.getOrDefault(entry.getKey(), entry.getValue())
-                                    .equals(entry.getValue()));
+            Map<Long, Long> computed = entryHashes(used);
+            return value -> value != null && agreesOnCommonKeys(entryHashes(value), computed);
         }
         List<Long> defaults = List.of(PortableHash.of(initial), PortableHash.of(used));
         return value -> defaults.contains(PortableHash.of(value));
     }
 
-    private static Map<Long, Long> entries(Object map) {
+    /**
+     * Whether the test's cache has the design's own value for each key that both have. Its other keys do not matter: if
+     * the design ever looked one up, that would change the field, which {@link StaticState} refuses.
+     */
+    private static boolean agreesOnCommonKeys(Map<Long, Long> ofTest, Map<Long, Long> computed) {
+        for (Map.Entry<Long, Long> entry : ofTest.entrySet()) {
+            Long computedValue = computed.get(entry.getKey());
+            if (computedValue != null && !computedValue.equals(entry.getValue())) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** The hash of each value of a map, by the hash of its key. */
+    private static Map<Long, Long> entryHashes(Object map) {
         Map<Long, Long> entries = new HashMap<>();
         TableEntry.of(map).forEach(entry -> entries.put(PortableHash.of(entry.key()), PortableHash.of(entry.value())));
         return entries;
     }
 
     /**
-     * Libraries, and classes that the design loads by name. The test that a design is nested in is loaded too, but does
-     * not run.
+     * The classes that the design uses, but whose code was not searched for reads of static fields: libraries, and
+     * classes that it loads by name. A class in which the design is nested, often the test itself, is left out, since
+     * it is loaded but does not run.
      */
     private static Set<String> unsearchedClasses(StaticReads code, Collection<Class<?>> inspected) {
         Set<String> names = new TreeSet<>(code.calledClasses());
@@ -121,14 +159,18 @@ public final class TestStatics {
     }
 
     /**
-     * Leaves out constants, weak maps, which are caches, and the fields that tools add, which have a $ in their name.
+     * Whether a test could use this field of an unsearched class to configure it. That excludes constants, final weak
+     * maps, which are caches, and the fields that tools add, which have a $ in their name.
      */
     private static boolean mayBeSetting(Field field) {
         boolean isCache = read(field) instanceof WeakHashMap;
         return !field.getName().contains("$") && !(isFinal(field) && (isCache || holdsOnlyConstants(field)));
     }
 
-    /** No test can change such a value, though it may differ between two loads, as a salt does. */
+    /**
+     * Whether everything below the field is immutable. No test can change such a value, though it may differ between
+     * two loads, as a random salt does.
+     */
     private static boolean holdsOnlyConstants(Field field) {
         List<Object> parts = new ArrayList<>();
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, part) -> parts.add(part));
@@ -172,6 +214,7 @@ public final class TestStatics {
         return fields;
     }
 
+    /** The same field in the class of the same name that another loader has. */
     private static Field copyIn(@Nullable ClassLoader loader, Field field) {
         try {
             Field copy = Class.forName(field.getDeclaringClass().getName(), /* initialize= */ true, loader)
@@ -183,7 +226,10 @@ public final class TestStatics {
         }
     }
 
-    /** Two lambdas of one class look alike, so no comparison would show that one has replaced the other. */
+    /**
+     * Refuses a field of the user's that leads to a lambda in a position that a test can write. Two lambdas from one
+     * class have the same hash, so no comparison would show that one has replaced the other.
+     */
     private static void refuseReplaceableLambda(Field field) {
         List<@Nullable Object> replaceable = new ArrayList<>();
         if (!isFinal(field)) {
@@ -202,9 +248,9 @@ public final class TestStatics {
                         .forEach(part -> replaceable.add(ObjectGraph.read(part, object)));
             }
         });
-        if (Thrown.isForeign(field.getDeclaringClass())
-                && replaceable.stream()
-                        .anyMatch(value -> value != null && value.getClass().isHidden())) {
+        // The class of a lambda is a hidden class.
+        boolean hasLambda = replaceable.stream().anyMatch(value -> value != null && value.getClass().isHidden());
+        if (Thrown.isForeign(field.getDeclaringClass()) && hasLambda) {
             throw refusal(
                     field,
                     "the test may have replaced this static lambda, which is not in a final field or an immutable collection");

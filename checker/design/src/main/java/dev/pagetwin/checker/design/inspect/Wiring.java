@@ -13,7 +13,11 @@ import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.shared.Paths;
 import java.util.function.Consumer;
 
-/** Connects a design's contpte and tag storage hooks to a kernel. The kernel itself attaches tag hooks. */
+/**
+ * Connects a design's page table hooks and tag storage hooks to a kernel. The result is a {@link Paths}, the table from
+ * which a booting kernel creates its parts, with the parts replaced that must call the design. The hooks for saving
+ * tags need no wiring, since the kernel's constructor takes them.
+ */
 public final class Wiring {
     private Wiring() {}
 
@@ -26,23 +30,23 @@ public final class Wiring {
     public static Paths paths(DesignHooks design, Class<?> designClass, Consumer<Object> services) {
         Paths paths = Paths.REFERENCE;
         if (design instanceof PageTableHooks hooks) {
-            paths = paths.with(PageTables.class, k -> {
-                Unfolded unfolded = new Unfolded();
+            paths = paths.with(PageTables.class, kernel -> {
+                PlainPtes plainPtes = new PlainPtes();
                 HookedPageTables tables =
-                        new HookedPageTables(k.geometry, k.frames, k.arch, k.geometry.cont() > 1 ? hooks : unfolded);
+                        new HookedPageTables(kernel.geometry, kernel.frames, kernel.arch, kernel.geometry.cont() > 1 ? hooks : plainPtes);
                 // A design may ask for the CPU while it is attached.
-                tables.setCpu(k.tuning.cpu());
+                tables.setCpu(kernel.tuning.cpu());
                 PageTableEnv env = tables.newEnv();
                 services.accept(env);
-                unfolded.attach(env);
+                plainPtes.attach(env);
                 hooks.attach(env);
                 return tables;
             });
         }
         if (design instanceof TagStorageHooks hooks) {
-            paths = paths.with(TagStorage.class, k -> {
+            paths = paths.with(TagStorage.class, kernel -> {
                 HookedTagStorage storage =
-                        new HookedTagStorage(k.geometry, k.tuning.claim(), k.frames, hooks, designClass);
+                        new HookedTagStorage(kernel.geometry, kernel.tuning.claim(), kernel.frames, hooks, designClass);
                 TagStorageEnv env = storage.newEnv();
                 services.accept(env);
                 hooks.attach(env);
@@ -52,9 +56,12 @@ public final class Wiring {
         return paths;
     }
 
-    /** The accessors of a machine without contpte, on which a design runs only for its other hooks. */
+    /**
+     * Plain PTE accessors. They stand in for the design's page table hooks on a machine without contpte, where the
+     * design runs only for its other hooks.
+     */
     @SuppressWarnings("nullness:initialization.field.uninitialized") // attach comes first
-    private static final class Unfolded implements PageTableHooks {
+    private static final class PlainPtes implements PageTableHooks {
         private PageTableEnv env;
 
         @Override

@@ -18,8 +18,15 @@ import org.objectweb.asm.ClassReader;
 import org.objectweb.asm.tree.ClassNode;
 
 /**
- * The classes that a design's code refers to, directly or not, and whether they are ever loaded or not. Libraries are
- * left out.
+ * The bytecode that a design can reach, read from its class files without loading them. Only the user's own classes are
+ * read, and no libraries.
+ *
+ * <p>The search starts at the design's public constructors and instance methods, and follows every call. When it meets
+ * the creation of an object, it adds all instance methods of that class, since the JDK or pagetwin may call any of
+ * them.
+ *
+ * <p>Classes are given by their internal names, such as {@code example/BySlot}. A signature is a method's name followed
+ * by its descriptor, such as {@code save()[J}.
  */
 final class DesignCode {
     /** A class file, as it is on disk and parsed. */
@@ -27,8 +34,11 @@ final class DesignCode {
 
     private final Function<String, @Nullable URL> classpath;
 
+    /** Caches the class files by internal name. The value is empty for a class that is not the user's. */
     private final Map<String, Optional<ClassFile>> files = new TreeMap<>();
     private final Set<DesignMethod> methods = new LinkedHashSet<>();
+
+    /** The classes of which the reachable code creates instances. */
     private final Set<String> instantiated = new HashSet<>();
 
     private DesignCode(Function<String, @Nullable URL> classpath) {
@@ -72,7 +82,10 @@ final class DesignCode {
         return Stream.concat(declaredIn(type), supertypes(type).flatMap(this::withInherited));
     }
 
-    /** The methods that a call may run. */
+    /**
+     * The methods that a call may run. For a virtual call, that is the implementation in each instantiated subtype, or
+     * the named method itself if it is private.
+     */
     Stream<DesignMethod> targets(DesignMethod.Callee callee) {
         if (!callee.virtual()) {
             return resolve(callee.owner(), callee.signature());
@@ -83,7 +96,10 @@ final class DesignCode {
         return Stream.concat(resolve(callee.owner(), callee.signature()).filter(DesignMethod::isPrivate), overriding);
     }
 
-    /** The method that a class has for a signature, if it is the user's. */
+    /**
+     * The method that a class declares or inherits for a signature. The stream is empty if that method is not the
+     * user's.
+     */
     Stream<DesignMethod> resolve(String type, String signature) {
         return withInherited(type)
                 .filter(method -> method.signature().equals(signature))
@@ -94,6 +110,7 @@ final class DesignCode {
         return type.equals(supertype) || supertypes(type).anyMatch(parent -> isSubtype(parent, supertype));
     }
 
+    /** Notes that a class has instances, which makes all its instance methods reachable. */
     private void instantiate(String type) {
         if (instantiated.add(type)) {
             withInherited(type)
@@ -103,6 +120,7 @@ final class DesignCode {
         }
     }
 
+    /** Adds a reachable method, and everything that it refers to. */
     private void add(DesignMethod method) {
         if (!methods.add(method)) {
             return;

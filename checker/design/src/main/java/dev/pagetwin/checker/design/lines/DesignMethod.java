@@ -15,9 +15,18 @@ import org.objectweb.asm.tree.MethodInsnNode;
 import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.TypeInsnNode;
 
-/** A method in one of the user's class files. */
+/** A method in one of the user's class files, as the ASM library has parsed it. */
 record DesignMethod(ClassNode owner, MethodNode code) {
     static final String STATIC_INITIALISER = "<clinit>()V";
+
+    /** Captures {@code save} in {@code lambda$save$0}, javac's name for a lambda in that method. */
+    private static final String LAMBDA_NAME = "^lambda\\$(.+?)\\$.*";
+
+    /** A constructor's name, and the names that javac uses for the lambdas of constructors and static initialisers. */
+    private static final Set<String> INITIALISER_NAMES = Set.of("<init>", "new", "static");
+
+    /** Matches the package and the outer classes in an internal name. The number of an anonymous class stays. */
+    private static final String QUALIFIER = ".*[/$](?=\\D)";
 
     /**
      * A method that an instruction refers to.
@@ -46,15 +55,22 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return code.name.equals("<init>") && constructor.owner().equals(owner.superName);
     }
 
-    /** The name in the source. A lambda has that of the method around it. */
+    /**
+     * The method's name in the source. A lambda has the name of the method around it, and a constructor that of its
+     * class.
+     */
     String sourceName() {
-        String name = code.name.replaceFirst("^lambda\\$(.+?)\\$.*", "$1");
-        return Set.of("<init>", "new", "static").contains(name) ? owner.name.replaceFirst(".*[/$](?=\\D)", "") : name;
+        String name = code.name.replaceFirst(LAMBDA_NAME, "$1");
+        return INITIALISER_NAMES.contains(name) ? owner.name.replaceFirst(QUALIFIER, "") : name;
     }
 
     /** The source file with its package, such as {@code example/BySlot.java}. */
     String file() {
-        return owner.sourceFile == null ? owner.name : owner.name.replaceFirst("[^/]+$", "") + owner.sourceFile;
+        if (owner.sourceFile == null) {
+            return owner.name;
+        }
+        String packageDirectory = owner.name.substring(0, owner.name.lastIndexOf('/') + 1);
+        return packageDirectory + owner.sourceFile;
     }
 
     List<AbstractInsnNode> instructions() {
@@ -64,15 +80,19 @@ record DesignMethod(ClassNode owner, MethodNode code) {
     /** The instructions without those that make and throw an {@code AssertionError}, which no passing test runs. */
     List<AbstractInsnNode> passingInstructions() {
         List<AbstractInsnNode> passing = new ArrayList<>();
-        boolean failing = false;
+        boolean inFailedAssertion = false;
         for (AbstractInsnNode instruction : code.instructions) {
-            failing |= instruction instanceof TypeInsnNode type
+            if (instruction instanceof TypeInsnNode type
                     && type.getOpcode() == Opcodes.NEW
-                    && type.desc.equals("java/lang/AssertionError");
-            if (!failing || instruction instanceof LineNumberNode) {
+                    && type.desc.equals("java/lang/AssertionError")) {
+                inFailedAssertion = true;
+            }
+            if (!inFailedAssertion || instruction instanceof LineNumberNode) {
                 passing.add(instruction);
             }
-            failing &= instruction.getOpcode() != Opcodes.ATHROW;
+            if (instruction.getOpcode() == Opcodes.ATHROW) {
+                inFailedAssertion = false;
+            }
         }
         return passing;
     }
@@ -85,6 +105,7 @@ record DesignMethod(ClassNode owner, MethodNode code) {
             if (instruction instanceof LineNumberNode number) {
                 line = number.line;
             } else if (instruction.getOpcode() >= 0 && line > 0) {
+                // Labels and other pseudo-instructions have a negative opcode.
                 lines.add(line);
             }
         }
@@ -92,7 +113,8 @@ record DesignMethod(ClassNode owner, MethodNode code) {
     }
 
     /**
-     * The methods that some of this method's instructions refer to. Reading a static field refers to its initialiser.
+     * The methods that the given instructions call, or turn into lambdas. A read of a static field counts as a call of
+     * its class's static initialiser.
      */
     List<Callee> callees(List<AbstractInsnNode> instructions) {
         List<Callee> callees = new ArrayList<>();

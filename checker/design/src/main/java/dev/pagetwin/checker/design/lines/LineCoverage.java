@@ -23,7 +23,18 @@ import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
-/** Puts JaCoCo's probes into the classes of one loaded design, and reports the lines that never ran. Thread-safe. */
+/**
+ * Measures which lines of one loaded design have run, with the JaCoCo library. Thread-safe.
+ *
+ * <p>JaCoCo inserts probes into a class: each is an element of a boolean array, which the code sets when it passes.
+ *
+ * <ol>
+ *   <li>{@link #prepare} inserts the probes into all class files that the design can reach.
+ *   <li>The design's class loader gets those class files from {@link #withProbes}.
+ *   <li>At run time, each class fetches its array from {@link #probesOf}.
+ *   <li>{@link #notes} turns the arrays into sentences on the lines that never ran.
+ * </ol>
+ */
 public final class LineCoverage {
     /** The class loader of a design, through which its classes find their probes. */
     public interface Loader {
@@ -31,11 +42,23 @@ public final class LineCoverage {
         LineCoverage lineCoverage();
     }
 
+    /** The stack slots that {@link #emitProbeLookup}'s code needs: one for the class, and two for its id, a long. */
+    private static final int PROBE_LOOKUP_STACK = 3;
+
+    /** The probes of each class, by JaCoCo's id of the class. */
     private final Map<Long, ExecutionData> probes = new HashMap<>();
+
+    /** The class files with probes, by the full name of the class. */
     private final Map<String, byte[]> instrumented = new HashMap<>();
     private final List<DesignCode.ClassFile> classes = new ArrayList<>();
+
+    /** The methods whose lines are expected to run. */
     private final Set<DesignMethod> testable = new HashSet<>();
+
+    /** The name and descriptor of each method that the design's code calls. */
     private final Set<String> called = new HashSet<>();
+
+    /** Messages about class files that could not be read or instrumented. */
     private final List<String> problems = new ArrayList<>();
 
     /**
@@ -82,7 +105,7 @@ public final class LineCoverage {
                 "probesOf",
                 "(Ljava/lang/Class;J)[Z",
                 false);
-        return 3;
+        return PROBE_LOOKUP_STACK;
     }
 
     /**

@@ -21,7 +21,10 @@ import org.jacoco.core.analysis.IMethodCoverage;
 import org.jacoco.core.data.ExecutionDataStore;
 import org.objectweb.asm.tree.MethodNode;
 
-/** Words the line coverage of a design as the report on a patch does. A line has run if any part of it has. */
+/**
+ * Turns the probes of {@link LineCoverage} into sentences for the user, such as "40 of 43 lines of the design ran" and
+ * "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has.
+ */
 final class LineNotes {
     /** A method as the source has it, together with its lambdas. */
     private record SourceMethod(String file, String owner, String name) {}
@@ -30,6 +33,8 @@ final class LineNotes {
 
     private final Set<DesignMethod> testable;
     private final ExecutionDataStore probes;
+
+    /** Every line that is expected to run, with its method. */
     private final Map<FileLine, SourceMethod> lines =
             new TreeMap<>(Comparator.comparing(FileLine::file).thenComparingInt(FileLine::number));
     private final Set<FileLine> ran = new HashSet<>();
@@ -40,14 +45,16 @@ final class LineNotes {
         this.probes = probes;
     }
 
+    /** Adds the lines of a class's testable methods. */
     void add(DesignCode.ClassFile file) {
         Map<String, IMethodCoverage> bySignature = new HashMap<>();
         try {
-            new Analyzer(
-                            probes,
-                            type -> type.getMethods()
-                                    .forEach(method -> bySignature.put(method.getName() + method.getDesc(), method)))
-                    .analyzeClass(file.bytes(), file.type().name);
+            Analyzer analyzer = new Analyzer(probes, classCoverage -> {
+                for (IMethodCoverage method : classCoverage.getMethods()) {
+                    bySignature.put(method.getName() + method.getDesc(), method);
+                }
+            });
+            analyzer.analyzeClass(file.bytes(), file.type().name);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -92,7 +99,8 @@ final class LineNotes {
                     .map(FileLine::number)
                     .toList();
             if (!missed.isEmpty()) {
-                notes.add("never ran: " + method.file().replaceFirst(".*/", "") + ":" + ranges(missed)
+                String fileName = method.file().replaceFirst(".*/", "");
+                notes.add("never ran: " + fileName + ":" + ranges(missed)
                         + (missed.size() == methodLines.size() ? ", all of " : " in ") + method.name() + "()");
             }
         });

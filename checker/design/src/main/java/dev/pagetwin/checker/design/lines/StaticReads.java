@@ -13,7 +13,8 @@ import org.objectweb.asm.tree.FieldInsnNode;
 import org.objectweb.asm.tree.MethodInsnNode;
 
 /**
- * The static fields that a design's own code may read, even in a hook that has not run yet.
+ * The static fields that a design's own code may read, found in its bytecode. So the list includes the reads in hooks
+ * that have not run yet. {@code TestStatics} checks that no test has set these fields.
  *
  * @param reads the places where a field is read
  * @param ownClasses the full names of the classes whose code was searched
@@ -56,7 +57,10 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
         return found;
     }
 
-    /** Only arguments may come between the read and the call. Otherwise the call might be on another map. */
+    /**
+     * Whether {@code computeIfAbsent} is called on the value that the instruction reads. Only simple arguments may come
+     * between the read and the call, since otherwise the call might be on another map.
+     */
     private static boolean isCacheLookup(FieldInsnNode read) {
         AbstractInsnNode next = read.getNext();
         while (next != null && isSimpleArgument(next)) {
@@ -67,6 +71,7 @@ public record StaticReads(List<Read> reads, Set<String> ownClasses, Set<String> 
 
     /** Whether the instruction is a label, or pushes a constant, a local variable, a boxed value or a lambda. */
     private static boolean isSimpleArgument(AbstractInsnNode instruction) {
+        // The opcodes up to ALOAD push constants and local variables. Labels have a negative one.
         return instruction.getOpcode() <= Opcodes.ALOAD
                 || instruction.getOpcode() == Opcodes.INVOKEDYNAMIC
                 || instruction instanceof MethodInsnNode call && call.name.equals("valueOf");

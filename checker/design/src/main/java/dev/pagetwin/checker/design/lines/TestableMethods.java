@@ -34,43 +34,62 @@ final class TestableMethods {
 
     private TestableMethods() {}
 
+    /**
+     * Returns the methods whose lines count. The method first sorts some methods into those that are exempt, and the
+     * entry points that must run. The result is all that the entry points call, directly or not.
+     *
+     * @param design the internal name of the design's class
+     */
     static Set<DesignMethod> of(String design, DesignCode code) {
         Set<DesignMethod> exempt = new HashSet<>();
-        Set<DesignMethod> entries = new HashSet<>();
-        code.withInherited(design).filter(DesignMethod::isCallableOnInstance).forEach(method -> {
-            if (EXEMPT_HOOKS.contains(method.signature())
-                    || code.resolve(design, method.signature()).noneMatch(method::equals)) {
+        Set<DesignMethod> entryPoints = new HashSet<>();
+        List<DesignMethod> instanceMethods =
+                code.withInherited(design).filter(DesignMethod::isCallableOnInstance).toList();
+        for (DesignMethod method : instanceMethods) {
+            boolean isOverridden = code.resolve(design, method.signature()).noneMatch(method::equals);
+            if (EXEMPT_HOOKS.contains(method.signature()) || isOverridden) {
                 exempt.add(method);
             } else if (HOOKS.contains(method.signature())) {
-                entries.add(method);
+                entryPoints.add(method);
             }
-        });
+        }
         List<DesignMethod> constructors = code.constructors(design);
         if (constructors.size() > 1) {
             exempt.addAll(constructors);
-            constructors.forEach(constructor -> entries.addAll(lambdasIn(constructor, code)));
+            constructors.forEach(constructor -> entryPoints.addAll(lambdasIn(constructor, code)));
         }
         for (DesignMethod method : code.methods()) {
-            List<DesignMethod.Callee> callees = method.callees(method.instructions());
             if (method.signature().equals(DesignMethod.STATIC_INITIALISER)) {
                 exempt.add(method);
-                entries.addAll(lambdasIn(method, code));
+                entryPoints.addAll(lambdasIn(method, code));
             }
-            List<DesignMethod.Callee> passing = method.callees(method.passingInstructions());
-            callees.stream()
-                    .filter(callee -> !passing.contains(callee))
-                    .flatMap(code::targets)
-                    .forEach(exempt::add);
+            exempt.addAll(calledOnlyByFailedAssertions(method, code));
         }
-        // A method that nothing seems to call counts too: it is a callback, or a hook with a wrong signature.
+
+        // Whatever no exempt method calls must run too. Even if nothing seems to call it, it may be a callback, or a
+        // hook with a wrong signature.
         Set<DesignMethod> calledByExempt = withCallees(exempt, code);
-        code.methods().stream()
-                .filter(method -> !calledByExempt.contains(method))
-                .forEach(entries::add);
-        return withCallees(entries, code);
+        for (DesignMethod method : code.methods()) {
+            if (!calledByExempt.contains(method)) {
+                entryPoints.add(method);
+            }
+        }
+        return withCallees(entryPoints, code);
     }
 
-    /** A lambda that an initialiser makes runs later, like any other code. */
+    /** The methods that a method calls only to build the message of a failed assertion. */
+    private static List<DesignMethod> calledOnlyByFailedAssertions(DesignMethod method, DesignCode code) {
+        List<DesignMethod.Callee> passing = method.callees(method.passingInstructions());
+        return method.callees(method.instructions()).stream()
+                .filter(callee -> !passing.contains(callee))
+                .flatMap(code::targets)
+                .toList();
+    }
+
+    /**
+     * The lambdas that a method creates. Those of an exempt initialiser are not exempt, since they run later, like any
+     * other code.
+     */
     private static List<DesignMethod> lambdasIn(DesignMethod method, DesignCode code) {
         return method.callees(method.instructions()).stream()
                 .filter(DesignMethod.Callee::deferred)
@@ -78,6 +97,10 @@ final class TestableMethods {
                 .toList();
     }
 
+    /**
+     * The given methods, and all that they call directly or indirectly, apart from static initialisers and failed
+     * assertions.
+     */
     private static Set<DesignMethod> withCallees(Set<DesignMethod> callers, DesignCode code) {
         Set<DesignMethod> reached = new HashSet<>(callers);
         Deque<DesignMethod> queue = new ArrayDeque<>(callers);

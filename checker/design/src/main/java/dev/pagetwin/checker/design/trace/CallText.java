@@ -21,8 +21,17 @@ import java.lang.reflect.Parameter;
 import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Prints a call of a hook or service with the names that steps use: {@code swapRestore(slot=s0, pfn=p1)}. */
+/**
+ * Formats a recorded call of a hook or a kernel service, such as {@code swapRestore(slot=s0, pfn=p1)}.
+ *
+ * <p>Numbers are printed with the symbols that a counterexample's steps use: {@code p1} is a frame, {@code s0} a swap
+ * slot, {@code v2} an address and {@code o0} a file offset. A parameter's annotation or name tells which it is. Every
+ * {@code long} is decoded as a PTE.
+ */
 final class CallText {
+    /** The name of the buffer parameter into which a query writes tags, one in each byte. */
+    private static final String TAGS_OUT = "tagsOut";
+
     private final Bounds bounds;
 
     CallText(Bounds bounds) {
@@ -36,14 +45,14 @@ final class CallText {
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            // If a query finds no tags, its buffer still holds those of some other page.
-            if (!name.equals("tagsOut") || Boolean.TRUE.equals(completion.result())) {
+            // Omit the buffer of a query that has found no tags, since it still holds those of some other page.
+            if (!name.equals(TAGS_OUT) || Boolean.TRUE.equals(completion.result())) {
                 text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
         }
         Throwable thrown = completion.thrown();
         if (thrown != null) {
-            return text + " " + abortBy(thrown);
+            return text + " " + describeAbort(thrown);
         }
         return text
                 + (method.getReturnType() == void.class
@@ -51,7 +60,7 @@ final class CallText {
                         : " = " + value("", method.getAnnotatedReturnType(), completion.result()));
     }
 
-    /** The objects that {@link #of} names. */
+    /** The symbols of the frames, slots, addresses and processes that occur in the call's arguments and result. */
     TracedCall.Operands operands(Invocation call, Invocation.Completion completion) {
         Method method = call.method();
         Parameter[] parameters = method.getParameters();
@@ -74,7 +83,7 @@ final class CallText {
         return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
     }
 
-    private static String abortBy(Throwable thrown) {
+    private static String describeAbort(Throwable thrown) {
         if (LockRules.Violation.in(thrown) != null) {
             return "is stopped for its locks";
         }
@@ -88,19 +97,20 @@ final class CallText {
             return pte == PteCodec.NONE ? "none" : "[" + pte(pte) + "]";
         }
         if (value instanceof Integer number && number >= 0) {
-            return id(name, type, number);
+            return symbol(name, type, number);
         }
-        if (value instanceof byte[] tags && name.equals("tagsOut")) {
+        if (value instanceof byte[] tags && name.equals(TAGS_OUT)) {
             StringBuilder digits = new StringBuilder();
             for (byte tag : tags) {
-                digits.append(tag == (tag & 0xf) ? Character.forDigit(tag, 16) : '?');
+                boolean isValidTag = tag == (tag & 0xf);
+                digits.append(isValidTag ? Character.forDigit(tag, 16) : '?');
             }
             return RunLengths.ofTags(digits.toString());
         }
         return ObjectText.of(value);
     }
 
-    private String id(String name, AnnotatedType type, int number) {
+    private String symbol(String name, AnnotatedType type, int number) {
         if (type.isAnnotationPresent(PfnNo.class)) {
             return "p" + number;
         }

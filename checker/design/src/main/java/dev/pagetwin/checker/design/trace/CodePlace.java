@@ -73,8 +73,13 @@ record CodePlace(String text, boolean byUser) {
         return owner.getSimpleName();
     }
 
-    /** The innermost line of the running hook that is the user's, or else its innermost line. */
+    /**
+     * The line from which the running hook calls a service: the innermost stack frame in the user's code, or the
+     * innermost of any if the whole hook is inherited.
+     */
     static CodePlace ofCaller(Class<?> design) {
+        // The hook's frames lie between those of two proxies: the service's and the hook's. The JDK's frames, which
+        // are in named modules, are left out.
         List<StackWalker.StackFrame> frames =
                 STACK.walk(stack -> stack.dropWhile(frame -> isRecorder(frame.getClassName()))
                         .takeWhile(frame -> !isRecorder(frame.getClassName()))

@@ -20,18 +20,32 @@ import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
 /**
- * Finds the line at which a hook writes one of the design's fields. The recorder sees only the values before and after
- * a hook.
+ * Finds the source line at which a hook has changed one of the design's fields, for the report of a failure.
+ *
+ * <p>The {@link HookRecorder} sees only the values before and after a hook. So this class searches the bytecode of the
+ * hook, and of the user's methods that it calls, for lines that may write the field. The search is a heuristic, and
+ * gives an answer only if exactly one line fits.
  */
 public final class FieldWrites {
+    /** The names of library methods that add to or update a collection, an array or a counter. */
     private static final Pattern ADDS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
     private static final Pattern REMOVES = Pattern.compile("(remove|clear|poll|pop|retain).*");
 
-    /** A line that may write the field. */
+    /**
+     * A line that may write the field.
+     *
+     * @param place the file and line
+     * @param removes whether the line removes from a collection
+     */
     private record Write(String place, boolean removes) {}
 
+    /** Matches an index or key in a field's path, such as {@code [3]}, or a set's member in braces. */
+    private static final String SUBSCRIPT = "[\\[{].*?[]}]";
+
     private final Class<?> design;
+
+    /** The field names in the path of the change: {@code saved} and {@code tags} for {@code saved[3].tags}. */
     private final Set<String> fields;
     private final Set<String> visited = new HashSet<>();
     private final Set<Write> writes = new LinkedHashSet<>();
@@ -51,13 +65,13 @@ public final class FieldWrites {
      * @return the file and line, or null unless exactly one line can have made the change
      */
     public static @Nullable String lineOf(Class<?> design, String hook, FieldChange change) {
-        String path = change.field();
-        FieldWrites search = new FieldWrites(
-                design, Set.copyOf(List.of(path.replaceAll("[\\[{].*?[]}]", "").split("\\."))));
+        String[] fieldNames = change.field().replaceAll(SUBSCRIPT, "").split("\\.");
+        FieldWrites search = new FieldWrites(design, Set.copyOf(List.of(fieldNames)));
         search.visit(design, hook);
         List<Write> candidates = List.copyOf(search.writes);
         boolean isRemoval = change.isRemoval();
-        // A line that stores may store null, but a line that removes adds nothing.
+        // Keep the lines whose kind matches the change. But a single line of any kind explains a removal, since a store
+        // may store null.
         if (candidates.size() > 1 || !isRemoval) {
             candidates = candidates.stream()
                     .filter(write -> write.removes == isRemoval)
@@ -102,7 +116,7 @@ public final class FieldWrites {
                     loadedTypes.add(Type.getType(field.desc));
                     hasAlias |= field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
                 }
-            } else if (hasLoadedField && opcode >= Opcodes.IASTORE && opcode <= Opcodes.SASTORE) {
+            } else if (hasLoadedField && isArrayStore(opcode)) {
                 writes.add(new Write(place, /* removes= */ false));
             } else if (instruction instanceof MethodInsnNode call && !call.name.equals("<init>")) {
                 Class<?> callee = usersClass(call.owner);
@@ -117,13 +131,21 @@ public final class FieldWrites {
         }
     }
 
-    /** A write to an object of the user's names its field, so an alias of such an object hides nothing. */
+    private static boolean isArrayStore(int opcode) {
+        return opcode >= Opcodes.IASTORE && opcode <= Opcodes.SASTORE;
+    }
+
+    /**
+     * Whether the field holds an array or a library's object, which can be changed through an alias without naming any
+     * field. An object of the user's cannot: each write to it names one of its fields.
+     */
     private boolean isContainer(FieldInsnNode field) {
         Type type = Type.getType(field.desc);
         return type.getSort() == Type.ARRAY
                 || type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null;
     }
 
+    /** The class with this internal name if it is the user's; else null. */
     private @Nullable Class<?> usersClass(String internalName) {
         try {
             Class<?> type =

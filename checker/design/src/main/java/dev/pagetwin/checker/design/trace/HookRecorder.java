@@ -30,11 +30,22 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Records the calls between one kernel and its design, through proxies. Only the replay of a failure boots with a
- * recorder, so a search pays nothing.
+ * Records the calls between one kernel and its design, for the trace of a failure. Only the replay of a failure boots
+ * with a recorder, so a search pays nothing.
+ *
+ * <p>There are three kinds of call:
+ *
+ * <ul>
+ *   <li>A hook is a method of the design that the kernel calls during a step.
+ *   <li>A service is a method of the kernel that a hook calls, through the environment object that it got in
+ *       {@code attach}. Services are recorded as children of their hook.
+ *   <li>A query is a hook that the checker calls outside the step, to read the design's state.
+ * </ul>
+ *
+ * <p>{@link #wrap} puts one dynamic proxy in front of the design, and another in front of its environment.
  */
 public final class HookRecorder implements CallTracer {
-    /** A hook in an endless loop may call a million services. */
+    /** The most service calls that are recorded for one hook. A hook in an endless loop may make a million. */
     private static final int MAX_SERVICES = 10_000;
 
     /** The index of the argument {@code expected} of {@link PageTableEnv#compareAndExchange}. */
@@ -42,7 +53,7 @@ public final class HookRecorder implements CallTracer {
 
     private static final Set<String> QUERIES = Set.of("get", "expectedTags", "expectedFileTags");
 
-    /** These return constants. */
+    /** The hooks and services that only return constants, and are not recorded. */
     private static final Set<String> SETTINGS = Set.of("savesAtUnmap", "scrubs", "geometry", "contPtes");
 
     private final CallText text;
@@ -54,7 +65,10 @@ public final class HookRecorder implements CallTracer {
     /** The services that the running hook has called. */
     private List<TracedCall> services = new ArrayList<>();
 
+    /** Counts the hardware events of the step so far, so that a report can show calls and events in their order. */
     private IntSupplier loggedEvents = () -> 0;
+
+    /** The running hook's service calls beyond {@link #MAX_SERVICES}. */
     private int unrecorded;
     private Level level = Level.NOTHING;
     private boolean inStep;
@@ -133,6 +147,7 @@ public final class HookRecorder implements CallTracer {
                 .filter(kind -> kind.isInstance(design))
                 .toArray(Class<?>[]::new);
         return (DesignHooks) Invocation.proxy(kinds, call -> {
+            // In attach, the design gets a recording proxy in place of the kernel's environment.
             Object env = call.name().equals("attach") ? call.arguments()[0] : null;
             if (env != null) {
                 Object recordedEnv = Invocation.proxy(
@@ -145,12 +160,14 @@ public final class HookRecorder implements CallTracer {
     }
 
     private boolean isRecorded(Invocation hook) {
-        if (level == Level.NOTHING || inHook && !inService || SETTINGS.contains(hook.name())) {
+        boolean isCalledByDesign = inHook && !inService;
+        if (level == Level.NOTHING || isCalledByDesign || SETTINGS.contains(hook.name())) {
             return false;
         }
-        return inStep || level == Level.QUERIES && QUERIES.contains(hook.name());
+        return inStep || (level == Level.QUERIES && QUERIES.contains(hook.name()));
     }
 
+    /** Calls a hook of the design, and records it with its services and the fields that it has changed. */
     private Invocation.Completion callHook(DesignHooks design, Invocation call) {
         CodePlace place = hookPlaces.computeIfAbsent(call.method(), hook -> CodePlace.ofHook(design.getClass(), hook));
         if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
@@ -181,8 +198,8 @@ public final class HookRecorder implements CallTracer {
     }
 
     /**
-     * A default that calls other hooks, as that of {@code getAndClearAll} does, is not missing. Only those are
-     * recorded.
+     * Calls a hook that the design leaves to the interface's default. If the default calls other hooks, as that of
+     * {@code getAndClearAll} does, only those are recorded. Otherwise the hook is recorded as not implemented.
      */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
@@ -193,15 +210,19 @@ public final class HookRecorder implements CallTracer {
         return completion;
     }
 
+    /**
+     * Calls a service for the design, and records it. During a page table service, a racing CPU may run hooks of its
+     * own. Those overwrite the state of the running hook, so that state is restored afterwards.
+     */
     private Invocation.Completion callService(DesignHooks design, Object env, Invocation call) {
-        List<TracedCall> earlier = services;
+        List<TracedCall> servicesOfCaller = services;
         boolean calledByHook = inHook;
         int hooksBefore = hooks.size();
         inService = env instanceof PageTableEnv;
         Invocation.Completion completion = call.on(env);
         inService = false;
         inHook = calledByHook;
-        services = earlier;
+        services = servicesOfCaller;
         if (hooks.size() > hooksBefore) {
             services.add(TracedCall.ofOtherCpu("here runs what is shown above this hook", Set.of()));
         }
@@ -219,7 +240,10 @@ public final class HookRecorder implements CallTracer {
         return completion;
     }
 
+    /** The record of a call that has neither services nor changed fields. */
     private TracedCall plainCall(Invocation call, Invocation.Completion completion, CodePlace place) {
+        boolean lostRace = call.name().equals("compareAndExchange")
+                && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());
         return new TracedCall(
                 call.name(),
                 text.of(call, completion),
@@ -227,11 +251,10 @@ public final class HookRecorder implements CallTracer {
                 place.text(),
                 place.byUser(),
                 completion.threw(),
-                call.name().equals("compareAndExchange")
-                        && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result()),
-                List.of(),
-                0,
-                List.of(),
+                lostRace,
+                /* services= */ List.of(),
+                /* unrecorded= */ 0,
+                /* changes= */ List.of(),
                 inStep ? loggedEvents.getAsInt() : 0);
     }
 }

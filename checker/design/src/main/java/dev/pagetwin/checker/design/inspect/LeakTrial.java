@@ -1,0 +1,247 @@
+package dev.pagetwin.checker.design.inspect;
+
+import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
+import dev.pagetwin.checker.design.inspect.SwapWorkload.Census;
+
+import dev.pagetwin.checker.design.inspect.SwapWorkload.Round;
+import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.impl.arch.ArchEnv;
+import dev.pagetwin.impl.arch.ArchHooks;
+import dev.pagetwin.impl.arch.PageTableEnv;
+import dev.pagetwin.impl.arch.TagStorageEnv;
+import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * One run of a {@link SwapWorkload} on a new instance of a design, with the object counts that it has produced.
+ * {@link #classify} tells from those counts how the design uses a {@link Place}. {@link LeakRule} combines the answers
+ * of many trials.
+ *
+ * <p>A round swaps pages out and releases them again. A trial runs these rounds, in this order:
+ *
+ * <ol>
+ *   <li>{@code singles}: some rounds of one page each, which show whether the design defers its frees;
+ *   <li>{@code first}: a round of many pages;
+ *   <li>{@code newSlots}: the same with other addresses and other slots;
+ *   <li>{@code oldSlots}: the same with yet other addresses, and the slots of {@code first};
+ *   <li>repeats of {@code oldSlots}, for as long as any place keeps growing.
+ * </ol>
+ *
+ * @param boot the object counts before the first round
+ * @param repeats the object counts after {@code oldSlots}, and after each repeat of it
+ * @param endless the places that grew in {@code oldSlots} and in every repeat, and so are taken to grow for ever
+ * @param contents the values that the design held after {@code newSlots}
+ * @param allocated whether the design has asked the kernel for a tag buffer
+ */
+record LeakTrial(
+        Variant variant,
+        Census boot,
+        List<Round> singles,
+        Round first,
+        Round newSlots,
+        Round oldSlots,
+        List<Census> repeats,
+        Set<Place> endless,
+        Map<Place, PlaceContents> contents,
+        boolean allocated) {
+    private static final int PAGES = SwapWorkload.PAGES;
+    private static final int SINGLE_PAGE_ROUNDS = PAGES / 8;
+
+    /** A place that still grows after this many repeats, or 4,096 pages, is taken to grow for ever. */
+    private static final int MAX_REPEATS = 16;
+
+    /** How a design uses a place in one trial. */
+    enum Use {
+        /** The number of objects does not depend on the number of pages. */
+        BOUNDED,
+
+        /** The place gets more objects with more pages in swap, and gives them up afterwards. */
+        FREED,
+
+        /** The place keeps objects for later pages, as a pool, a free list, a batch or a table does. */
+        REUSED,
+
+        /** The place gets an object for each page, and neither frees nor reuses it. */
+        LEAKED
+    }
+
+    /**
+     * Runs a trial.
+     *
+     * @param seed the seed of the pages' tags
+     * @param knownEndless the places that grew for ever in earlier trials. To save time, they get only one repeat. This
+     *     trial adds its own to the set
+     */
+    static LeakTrial run(ArchHooks design, Variant variant, long seed, Set<Place> knownEndless) {
+        SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
+        Census boot = workload.census();
+        List<Round> singles = new ArrayList<>();
+        for (int page = 0; page < SINGLE_PAGE_ROUNDS; page++) {
+            singles.add(workload.round(/* firstVa= */ page, /* firstSlot= */ page, /* pages= */ 1));
+        }
+        Round first = workload.round(/* firstVa= */ 0, /* firstSlot= */ 0, PAGES);
+        Round newSlots = workload.round(/* firstVa= */ PAGES, /* firstSlot= */ PAGES, PAGES);
+        Map<Place, PlaceContents> contents = workload.contents();
+        Round oldSlots = workload.round(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
+
+        List<Census> repeats = new ArrayList<>(List.of(oldSlots.released()));
+        Set<Place> growing = oldSlots.released().grownSince(newSlots.released());
+        Set<Place> endless = new HashSet<>(growing);
+        boolean needsRepeat = !growing.isEmpty();
+        while (needsRepeat && repeats.size() <= MAX_REPEATS) {
+            workload.uncountedRound(/* firstVa= */ 2 * PAGES, /* firstSlot= */ 0, PAGES);
+            Census after = workload.census();
+            growing = after.grownSince(repeats.get(repeats.size() - 1));
+            repeats.add(after);
+            endless.retainAll(growing);
+            needsRepeat = !knownEndless.containsAll(growing);
+        }
+        knownEndless.addAll(endless);
+        return new LeakTrial(
+                variant, boot, singles, first, newSlots, oldSlots, repeats, endless, contents, workload.hasAllocated());
+    }
+
+    /**
+     * Decides how the design has used a place. The first rule that applies gives the answer.
+     *
+     * @param slotEntriesLeak asked only if the place keeps one object for each slot that was ever used. The counts
+     *     cannot tell whether that is a leak or a table by slot
+     */
+    Use classify(Place place, BooleanSupplier slotEntriesLeak) {
+        int atBoot = boot.at(place);
+        // This is a second baseline: a design may create its tables at the first save, once it knows the machine.
+        int afterOnePage = afterFirstPage().at(place);
+        int inSwap = first.swapped().at(place);
+        int afterFirst = first.released().at(place);
+        int afterNewSlots = newSlots.released().at(place);
+        int afterOldSlots = oldSlots.released().at(place);
+
+        if (endless.contains(place)) {
+            return Use.LEAKED;
+        }
+        if (changesDuringRepeats(place) || afterOldSlots < afterNewSlots) {
+            // A batch was freed, or a cache became full.
+            return Use.REUSED;
+        }
+
+        boolean freesOnlySome = isOnePerPage(inSwap - atBoot, first)
+                && atBoot < afterFirst
+                && afterFirst < inSwap
+                && afterFirst < afterNewSlots;
+        boolean storeStaysFull = oldSlots.saved() == 0 && afterNewSlots > atBoot && afterOnePage < afterNewSlots;
+        boolean growsWithNewAddresses = isOnePerPage(afterOldSlots - afterNewSlots, oldSlots);
+        if (storeStaysFull || freesOnlySome || growsWithNewAddresses) {
+            return Use.LEAKED;
+        }
+
+        boolean growsWithNewSlots = isOnePerPage(afterNewSlots - afterFirst, newSlots);
+        if (growsWithNewSlots) {
+            return slotEntriesLeak.getAsBoolean() ? Use.LEAKED : Use.REUSED;
+        }
+        boolean freesOnePerPage = isOnePerPage(inSwap - afterFirst, first);
+        if (freesOnePerPage) {
+            return Use.FREED;
+        }
+        boolean isFreeList = inSwap < afterOnePage;
+        boolean isPool = isOnePerPage(afterFirst - afterOnePage, first);
+        if (isFreeList || isPool) {
+            return Use.REUSED;
+        }
+
+        // Several pages may share an object, such as one for a group of slots. So compare many pages in swap with one.
+        // The count for one page is from the second round, since the very first may also create other things.
+        int withOnePage = singles.get(1).swapped().at(place);
+        int withManyPages = Math.max(inSwap, newSlots.swapped().at(place));
+        if (withManyPages > withOnePage) {
+            return afterNewSlots <= afterOnePage ? Use.FREED : Use.REUSED;
+        }
+        return Use.BOUNDED;
+    }
+
+    /**
+     * Whether there is about one object for each page that a round has saved. Three quarters are enough, since some
+     * pages have equal tags or fit into a cache, and need no object of their own.
+     */
+    private static boolean isOnePerPage(int objects, Round round) {
+        return objects > round.saved() * 3 / 4;
+    }
+
+    private boolean changesDuringRepeats(Place place) {
+        int beforeRepeats = repeats.get(0).at(place);
+        return repeats.stream().anyMatch(census -> census.at(place) != beforeRepeats);
+    }
+
+    /** The object counts after the very first page was swapped out and released. */
+    Census afterFirstPage() {
+        return singles.get(0).released();
+    }
+
+    boolean hasBusyLocks() {
+        return variant.hasBusyLock();
+    }
+
+    /** Whether the design has refused to save the very first page, though no trylock failed. */
+    boolean refusedFirstPage() {
+        return !hasBusyLocks() && singles.get(0).saved() == 0;
+    }
+
+    /** Whether the design has refused some page of the first large round, though no trylock failed. */
+    boolean wasFull() {
+        return !hasBusyLocks() && first.saved() < PAGES;
+    }
+
+    /** Whether the place keeps an object for a page that was swapped in, until that page is unmapped. */
+    boolean keepsObjectWhileResident(Place place) {
+        return first.resident().at(place) > first.released().at(place);
+    }
+
+    /** Whether a field holds other values than it does in the other trial. */
+    boolean differsIn(Field field, LeakTrial other) {
+        return contents.keySet().stream()
+                .filter(place -> place.field().equals(field))
+                .anyMatch(place -> !Objects.equals(contents.get(place), other.contents.get(place)));
+    }
+
+    /** The places that have held an object at boot, or at any count during the rounds. */
+    Set<Place> usedPlaces() {
+        Set<Place> places = new HashSet<>(boot.objects().keySet());
+        for (Round round : rounds()) {
+            places.addAll(round.swapped().objects().keySet());
+            places.addAll(round.resident().objects().keySet());
+            places.addAll(round.released().objects().keySet());
+        }
+        return places;
+    }
+
+    /** The number of objects that remain at a place after each round. */
+    IntStream leftAfterEachRound(Place place) {
+        return rounds().stream().mapToInt(round -> round.released().at(place));
+    }
+
+    private List<Round> rounds() {
+        List<Round> rounds = new ArrayList<>(singles);
+        rounds.addAll(List.of(first, newSlots, oldSlots));
+        return rounds;
+    }
+}
