@@ -42,24 +42,25 @@ public final class TagStorageDesign {
 
     private TagStorageDesign() {}
 
-    /**
-     * The page fault path of version 2. Its overrides are, in order, the first, third and second bug of {@link #V2}.
-     */
+    /** The page fault path of version 2, with three of its bugs. */
     private static final class StorageV2 extends Storage {
         StorageV2(Core k) {
             super(k);
         }
 
+        /** A page fault on a pinned block retries forever. */
         @Override
         protected boolean shouldRetry(int tries) {
             return true;
         }
 
+        /** A page of tag storage is mapped as if it had tag storage itself. */
         @Override
         protected boolean hasTagStorage(@PfnNo int pfn) {
             return super.hasTagStorage(pfn) || k.storage.isStorage(pfn);
         }
 
+        /** A reservation that a signal interrupts is recorded as done. */
         @Override
         protected void abort(@PfnNo int pfn, int why) {
             super.abort(pfn, why);

@@ -74,6 +74,7 @@ final class TreeDiff {
         }
         List<Part> childPath = new ArrayList<>(path);
         childPath.add(part);
+        // An id is a record too, but is shown as its symbol. Records of different types have no fields to compare.
         boolean isLeaf = spec instanceof Id || spec == null || impl == null || spec.getClass() != impl.getClass();
         if (!isLeaf && spec instanceof Record s && impl instanceof Record i) {
             compareRecords(childPath, s, i);

@@ -141,6 +141,7 @@ final class HarmFinder {
         return checks.broken().isEmpty() ? null : checks.broken().get(0);
     }
 
+    /** The effect of a broken invariant, in the most specific words that the run's stores justify. */
     private static Harm harmOf(Invariant invariant, Place place, Machine m, Stores stores) {
         String name = invariant.name();
         if (name.equals(Harm.LeakedTags.PROPERTY)) {
@@ -151,8 +152,10 @@ final class HarmFinder {
             return new Harm.WrongRead(name, wrongRead, mm, va);
         }
         OwnStore ownStore = AFTER_OWN_STORE.get(name);
-        boolean isOwn = ownStore != null && hasStoredAt(place, ownStore.kinds(), m, stores);
-        return fill(name, ownStore != null && isOwn ? ownStore.template() : invariant.harm(), place);
+        if (ownStore != null && hasStoredAt(place, ownStore.kinds(), m, stores)) {
+            return fill(name, ownStore.template(), place);
+        }
+        return fill(name, invariant.harm(), place);
     }
 
     /** Whether the content that is expected at the place comes from a store of one of these kinds to that place. */
@@ -234,6 +237,7 @@ final class HarmFinder {
         return page == null || m.free(page) ? null : m.head(page);
     }
 
+    /** Whether the folio, or any PTE that maps it, is dirty. */
     private static boolean isDirty(Machine m, Pfn head) {
         return m.folio(head).dirty()
                 || m.entries(
@@ -307,6 +311,7 @@ final class HarmFinder {
         return null;
     }
 
+    /** An effect that no invariant names. The words and ids of {@code phrase} are joined to its sentence. */
     private static Harm.Event disagreement(Object... phrase) {
         return Harm.Event.of(AGREEMENT, phrase);
     }
