@@ -30,7 +30,15 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin linux check}. */
+/**
+ * The command {@code pagetwin linux check}: a search for bugs within a budget. picocli fills the fields from the
+ * command line. The options choose one of two kinds of target (see {@link TargetOptions}):
+ *
+ * <ul>
+ *   <li>a whole kernel, from {@code --tree} or {@code --kernel}, which is booted under QEMU;
+ *   <li>single C files, from {@code --source}, which run on the model and are judged by {@link SourceVerdict}.
+ * </ul>
+ */
 @CommandLine.Command(
         name = "check",
         header = "Test a patch series, a kernel or a C file.",
@@ -46,8 +54,8 @@ import picocli.CommandLine.Option;
             "  pagetwin linux check --for 8h --resume ~/campaign"
         })
 final class CheckCommand extends TargetCommand {
-    /** A campaign draws its seed below this, so that the seed is easy to type again. */
-    private static final int CAMPAIGN_SEEDS = 1_000_000;
+    /** A run with {@code --for} draws its seed below this, so that the seed is easy to type again. */
+    private static final int RANDOM_SEED_LIMIT = 1_000_000;
 
     @ArgGroup
     private BudgetOptions budgetOptions = new BudgetOptions();
@@ -139,7 +147,7 @@ final class CheckCommand extends TargetCommand {
     }
 
     private int checkKernel() {
-        UserTests own = target.tests(tests, /* exhaustive= */ false);
+        UserTests userTests = target.tests(tests, /* exhaustive= */ false);
         if (resume != null) {
             // Reject an unwritable directory before a kernel is built.
             Output.checkWritable(resume);
@@ -148,26 +156,28 @@ final class CheckCommand extends TargetCommand {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), strategies(), failFast, verbose, resume, cluster);
-                return target.openKernel(this, context, search).check(target.compile(own, this, context), context);
+                return target.openKernel(this, context, search).check(target.compile(userTests, this, context), context);
             }
         });
     }
 
+    /** The seed of a search on a kernel: the user's, a random one with {@code --for}, and otherwise a fixed one. */
     private long kernelSeed() {
         if (seed != null) {
             return seed;
         }
-        // Only a campaign is meant to differ from the last run.
-        boolean campaign = budgetOptions.budget().time() != null;
-        return campaign ? new SplittableRandom().nextInt(CAMPAIGN_SEEDS) : SearchSettings.DEFAULT_SEED;
+        // A run that is limited by time is meant to try something new. Any other run must be repeatable.
+        boolean limitedByTime = budgetOptions.budget().time() != null;
+        return limitedByTime ? new SplittableRandom().nextInt(RANDOM_SEED_LIMIT) : SearchSettings.DEFAULT_SEED;
     }
 
+    /** The counterexamples that the search replays. */
     private List<Path> regressions() {
         return counterexamples == null ? LinuxCounterexamples.withThoseOfModel() : CexFiles.below(counterexamples);
     }
 
     /**
-     * All, unless the user has named some.
+     * The search strategies that {@code --strategy} names, or by default all.
      *
      * @throws BadInput if {@code --strategy} names an unknown strategy
      */
@@ -183,6 +193,7 @@ final class CheckCommand extends TargetCommand {
         return chosen;
     }
 
+    /** The values of {@code --strategy}, for picocli's help and shell completion. */
     static final class StrategyNames implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

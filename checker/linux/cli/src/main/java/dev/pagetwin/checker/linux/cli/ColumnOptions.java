@@ -10,7 +10,10 @@ import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 
-/** The options that choose the designs on which litmus tests run. Each design is a column of the table of outcomes. */
+/**
+ * The options that choose the designs on which {@code linux run} runs litmus tests. A design is an implementation, in
+ * Java or C, that runs on the model. Each one gets a column in the table of a test's outcomes.
+ */
 final class ColumnOptions {
     @Mixin
     private DesignOptions designs = new DesignOptions();

@@ -29,7 +29,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin linux conform}. */
+/**
+ * The command {@code pagetwin linux conform}, which checks that pagetwin's model can behave like a released kernel.
+ *
+ * <p>It runs <em>workloads</em>: each is a start state and some system calls, which are made in every order on the
+ * kernel and in the model. The model must reach each page state and each change of state that Linux shows. With
+ * {@code --record}, those changes (the "arrows" of the state diagrams) are written to a file for the specification's
+ * pages.
+ */
 @CommandLine.Command(
         name = "conform",
         hidden = true,
@@ -38,7 +45,7 @@ import picocli.CommandLine.Parameters;
                 + "every change of state that Linux shows. This tests pagetwin, not the kernel.",
         footer = {"", "Example:", "  pagetwin linux conform --kernel 6.12"})
 final class ConformCommand extends Command {
-    /** The name of the workloads that CI runs. */
+    /** The argument that selects the workloads whose arrows are recorded. CI runs these. */
     private static final String RECORDED = "recorded";
 
     @Parameters(
@@ -98,9 +105,13 @@ final class ConformCommand extends Command {
         return result.verdict().exitCode();
     }
 
+    /** The workloads and litmus tests that the user has named, or by default all. */
     private List<KernelWorkload> workloads() {
         List<KernelWorkload> workloads = new ArrayList<>(KernelWorkload.standard());
-        workloads.removeIf(workload -> !isChosen(workload.name()) && !(workload.recorded() && isChosen(RECORDED)));
+        workloads.removeIf(workload -> {
+            boolean chosenAsRecorded = workload.recorded() && isChosen(RECORDED);
+            return !isChosen(workload.name()) && !chosenAsRecorded;
+        });
         workloads.addAll(LitmusWorkloads.committed(this::isChosen));
         for (String name : names) {
             if (!name.equals(RECORDED)
@@ -116,6 +127,7 @@ final class ConformCommand extends Command {
         return names.isEmpty() || names.contains(name);
     }
 
+    /** Boots the kernel, and runs each workload on it and in the model. */
     private ConformanceReport compare(List<KernelWorkload> workloads, Setup.Prepared prepared, Progress progress) {
         LinuxRelease release = LinuxRelease.ofKernel(prepared.image().release());
         if (release == null) {
@@ -129,6 +141,7 @@ final class ConformCommand extends Command {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
+            // A limit is a known difference from Linux. Only a run of all workloads is expected to show every limit.
             return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }

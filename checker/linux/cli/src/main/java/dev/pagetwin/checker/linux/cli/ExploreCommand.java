@@ -25,7 +25,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin linux explore}. */
+/**
+ * The command {@code pagetwin linux explore}: a complete search, where {@code check} samples. On a kernel, it makes
+ * every system call in every start state (a folio in a given condition), up to a depth. On C files from
+ * {@code --source}, it visits every state of a small model.
+ */
 @CommandLine.Command(
         name = "explore",
         header = "Test a kernel's page states, or a C file in every state.",
@@ -107,10 +111,10 @@ final class ExploreCommand extends TargetCommand {
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         search.checkWritable();
         int workers = threads == null ? Options.defaults().workers() : threads;
-        int mostSteps = depth == null ? Question.ANY : depth;
-        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
+        int maxSteps = depth == null ? Question.ANY : depth;
+        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
             SourceDesign design = target.sources().design();
-            ExhaustiveCheck check = search.check(design, comparison.of(design), null, /* specOnly= */ false, mostSteps);
+            ExhaustiveCheck check = search.check(design, comparison.of(design), null, /* specOnly= */ false, maxSteps);
             return new SourceVerdict(design, comparison.of(design), context)
                     .explore(writer -> check.run(
                             new Explorer(Options.defaults().withWorkers(workers)),
@@ -126,7 +130,7 @@ final class ExploreCommand extends TargetCommand {
         int defaultDepth = states.isEmpty() ? 1 : DEPTH_FROM_CHOSEN_STATES;
         ExploreRequest request = new ExploreRequest(depth == null ? defaultDepth : depth, states);
         Path journal = journal();
-        return reports.run(this, Budget.DEFAULT, 0, threads, out, context -> {
+        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, threads, out, context -> {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 return target.openKernel(this, context, KernelSearchChoice.ofExploration(verbose, journal, cluster))
                         .explore(request, context);

@@ -6,12 +6,17 @@ import dev.pagetwin.checker.linux.run.OpenKernel;
 import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The kernel of {@code run}. It is opened at its first use, and after each {@link #close}. */
+/**
+ * Keeps the kernel of {@code linux run} built and booted between the runs of {@code --watch}. It is opened at the first
+ * run, and again at the first run after each {@link #close}.
+ */
 final class KeptKernel implements AutoCloseable {
     private final Function<RunContext, OpenKernel> opener;
     private @Nullable OpenKernel kernel;
+
     /**
-     * The progress of the present run. The kernel's tools outlive the run that opened it, and so its progress reporter.
+     * The progress display of the current run. The kernel keeps the context with which it was opened, but each run has
+     * a new display. So the kernel gets a context that forwards to this field.
      */
     private volatile Progress progress = Progress.NONE;
 
@@ -19,6 +24,7 @@ final class KeptKernel implements AutoCloseable {
         this.opener = opener;
     }
 
+    /** Returns the kernel, opened if need be, with its progress going to this run's display. */
     OpenKernel forRun(RunContext context) {
         progress = context.progress();
         if (kernel == null) {

@@ -22,7 +22,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that select a kernel image. */
+/**
+ * The options that select a ready-made kernel image, and configure its guest. {@code --kernel} takes either the version
+ * of a <em>stock</em> kernel, which is downloaded from Debian, or the path of the user's own. {@code --append} and
+ * {@code --set} also apply to a kernel that is built from {@code --tree}.
+ */
 final class KernelOptions {
     @Option(
             names = "--kernel",
@@ -61,7 +65,7 @@ final class KernelOptions {
         if (!given()) {
             throw new BadInput("--kernel is required: an image or a version");
         }
-        if (modules != null && stock()) {
+        if (modules != null && isStock()) {
             throw new BadInput("--modules: has no effect without --kernel PATH");
         }
         List<Setting> parsed = settings();
@@ -76,6 +80,7 @@ final class KernelOptions {
         }
     }
 
+    /** Returns the {@link Setup} that fetches and builds tools and kernels, with its messages going to stderr. */
     Setup setup(KernelCache cache, Command command, Progress progress) {
         Consumer<String> say = line -> {
             command.err().println(line);
@@ -105,7 +110,8 @@ final class KernelOptions {
     }
 
     /**
-     * These options once for each kernel that they name, by that name. Several packages are one kernel.
+     * Splits these options into one copy for each kernel, by its name, for a run that compares kernels. Several
+     * {@code .deb} packages together count as one kernel.
      *
      * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several
      */
@@ -132,30 +138,38 @@ final class KernelOptions {
     }
 
     /** Whether a version was given, and not a path. */
-    boolean stock() {
+    boolean isStock() {
         return given() && !BuiltKernel.names(kernel);
     }
 
-    /** These options as a shell takes them. */
-    String words() {
-        return (words("--kernel", kernel)
-                        + word("--modules", modules)
-                        + word("--append", append)
-                        + words("--set", settings))
+    /** These options as the text of a shell command, for the line that says how to replay a failure. */
+    String shellOptions() {
+        return (shellOptions("--kernel", kernel)
+                        + shellOption("--modules", modules)
+                        + shellOption("--append", append)
+                        + shellOptions("--set", settings))
                 .strip();
     }
 
-    private static String words(String option, List<String> values) {
-        return values.stream().map(value -> word(option, value)).collect(Collectors.joining());
+    private static String shellOptions(String option, List<String> values) {
+        return values.stream().map(value -> shellOption(option, value)).collect(Collectors.joining());
     }
 
-    static String word(String option, @Nullable Object value) {
+    /**
+     * Returns an option and its value for a shell command, with a leading space, and quoted if need be. The text is
+     * empty if there is no value.
+     */
+    static String shellOption(String option, @Nullable Object value) {
         String text = value == null ? "" : Output.oneLine(value.toString());
-        return text.isEmpty()
-                ? ""
-                : " " + option + " " + (text.matches("[\\w./=+-]+") ? text : "'" + text.replace("'", "'\\''") + "'");
+        if (text.isEmpty()) {
+            return "";
+        }
+        boolean needsNoQuotes = text.matches("[\\w./=+-]+");
+        String quoted = needsNoQuotes ? text : "'" + text.replace("'", "'\\''") + "'";
+        return " " + option + " " + quoted;
     }
 
+    /** Whether {@code --kernel} was given. */
     boolean given() {
         return !kernel.isEmpty();
     }

@@ -10,9 +10,12 @@ import java.nio.file.Path;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs litmus tests and programs on kernels, whose guests stay booted between runs. */
+/**
+ * Runs the tests of {@code linux run} on kernels under QEMU. The guests stay booted between the runs of
+ * {@code --watch}.
+ */
 final class KernelTestRunner implements TestRunner {
-    /** The options of {@code run} with these names. */
+    /** The values of {@code --exhaustive}, {@code --threads} and {@code --out}. */
     record Settings(boolean exhaustive, @Nullable Integer threads, Path out) {}
 
     private final Command command;
@@ -21,7 +24,7 @@ final class KernelTestRunner implements TestRunner {
     private final Settings settings;
     private final Reporter reporter;
     private final KeptKernel kernel;
-    private boolean watches;
+    private boolean isWatching;
 
     KernelTestRunner(
             Command command, TargetOptions target, ColumnOptions columns, Settings settings, Reporter reporter) {
@@ -36,8 +39,8 @@ final class KernelTestRunner implements TestRunner {
 
     @Override
     public int run(List<Path> files) {
-        // With --watch, the options may be meant for another test than the saved one, or for its next version.
-        UserTests tests = watches
+        // With --watch, do not reject an option that has no effect on these files. It may be meant for another test.
+        UserTests tests = isWatching
                 ? target.tests(files, /* exhaustive= */ false).withExhaustive(settings.exhaustive)
                 : readAndValidate(files);
         return reporter.report(context -> kernel.forRun(context).run(target.compile(tests, command, context), context));
@@ -54,13 +57,13 @@ final class KernelTestRunner implements TestRunner {
 
     @Override
     public void prepareToWatch() {
-        watches = true;
+        isWatching = true;
         validateOptions();
         command.pollsStop();
+        // Open the kernel now, so that a wrong --kernel ends the command. The context serves only that purpose.
         try (ProgressReporter progress = command.progressReporter("run")) {
             kernel.forRun(new RunContext(
-                    Budget.DEFAULT,
-                    0,
+                    Budget.DEFAULT, /* seed= */ 0,
                     settings.threads,
                     settings.out,
                     /* html= */ false,

@@ -12,7 +12,10 @@ import picocli.CommandLine.IParameterPreprocessor;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code pagetwin linux}: the second program, which the first finds as a service. */
+/**
+ * The command {@code pagetwin linux}, which only groups its subcommands. The main program does not depend on this
+ * module: it finds this class as a {@link CommandGroup} through {@code ServiceLoader}.
+ */
 @CommandLine.Command(
         name = "linux",
         header = "Test Linux's own code: patches, kernels and C files.",
@@ -42,7 +45,9 @@ public final class LinuxCommands extends Command implements CommandGroup {
         return ExitCode.BAD_INPUT;
     }
 
-    /** Kernel developers write LLVM=1, as they do for make. */
+    /**
+     * Rewrites the argument {@code LLVM=1} to {@code --llvm=1}, since kernel developers write it as they do for make.
+     */
     static final class MakeVariables implements IParameterPreprocessor {
         @Override
         public boolean preprocess(

@@ -21,12 +21,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The lists of {@code pagetwin linux list}, apart from the start states. */
+/**
+ * Makes the lists that {@code pagetwin linux list} prints, except for the start states ({@link StateList}). Each is a
+ * {@link Catalog}, which has the same entries as lines of text and as JSON. The components of the records named
+ * {@code ...Json} are the JSON keys.
+ */
 final class LinuxLists {
     private LinuxLists() {}
 
     /**
-     * A property, with the targets that are checked for it. {@code modelled} if the model's steps have what it needs.
+     * An entry of {@code list invariants}: a property, and the kinds of target that are checked for it.
+     *
+     * @param modelled whether it is a property of the model too, and not only a rule for kernels
      */
     private record CheckedProperty(Catalog.Property property, boolean modelled) {
         List<String> lines() {
@@ -107,7 +113,10 @@ final class LinuxLists {
         return parts;
     }
 
-    /** What Linux promises about tags, and how far each promise is checked. The rules for page tables follow. */
+    /**
+     * What Linux promises about memory tags in its MTE ABI, and how far each promise is checked. The rules for page
+     * tables follow.
+     */
     static Catalog promises() {
         Catalog rules = Catalog.of(
                 RuleRow.ALL,
@@ -123,12 +132,20 @@ final class LinuxLists {
     private static List<String> text(Promise promise) {
         String check =
                 promise.rule().isEmpty() ? "NOT CHECKED" : String.format("%-18s %s", promise.rule(), promise.bug());
-        List<String> parts = List.of(
-                String.format("%-16s %s", promise.name(), check), promise.text(), "not checked: " + promise.gap());
-        return parts.subList(0, promise.gap().isEmpty() ? 2 : 3);
+        List<String> parts = new ArrayList<>();
+        parts.add(String.format("%-16s %s", promise.name(), check));
+        parts.add(promise.text());
+        if (!promise.gap().isEmpty()) {
+            parts.add("not checked: " + promise.gap());
+        }
+        return parts;
     }
 
-    /** @throws BadInput if the cache cannot be read */
+    /**
+     * The stock kernels that have been downloaded.
+     *
+     * @throws BadInput if the cache cannot be read
+     */
     static Catalog kernels(KernelCache cache) {
         try {
             List<KernelImage> kernels = cache.kernels();
@@ -144,6 +161,7 @@ final class LinuxLists {
         }
     }
 
+    /** The cached builds of kernels from {@code --tree}. */
     static Catalog builds(KernelCache cache) {
         BuildCache builds = new BuildCache(cache.root());
         List<BuildCache.Entry> entries = builds.list();
@@ -157,6 +175,7 @@ final class LinuxLists {
                         BuildJson::of);
     }
 
+    /** The values that an argument of a call takes, as a range or as alternatives. */
     private static String values(Arg arg) {
         return arg.words().isEmpty() ? arg.min() + ".." + arg.max() : String.join("|", arg.words());
     }

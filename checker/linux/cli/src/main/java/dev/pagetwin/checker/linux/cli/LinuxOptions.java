@@ -13,6 +13,7 @@ import picocli.CommandLine.Option;
 
 /** The options that only apply to a kernel built from {@code --tree}. */
 final class LinuxOptions {
+    /** The names of these options, for commands that must reject them. */
     static final String[] OPTIONS = {
         "--config", "--llvm", "--debug", "--lockdep", "--no-lockdep", "--fail-under", "--lcov", "--no-functional-change"
     };
@@ -83,6 +84,8 @@ final class LinuxOptions {
     }
 
     /**
+     * Validates these options, and combines them with the others into the request to build and test a tree.
+     *
      * @throws BadInput if the tree is not a directory, {@code --fail-under} is not 0 to 100, {@code --lcov} is not
      *     writable, or the debug options conflict
      */
@@ -96,12 +99,13 @@ final class LinuxOptions {
         }
         Output.checkFile("--lcov", lcov);
         DebugOptions debugOptions = debugOptions();
-        String words = KernelOptions.word("--tree", tree)
-                + KernelOptions.word("--patch", patch)
-                + KernelOptions.word("--config", config)
-                + KernelOptions.word("--llvm", llvmValue(llvm))
+        // The options that a command needs to get the same kernel again.
+        String replayOptions = KernelOptions.shellOption("--tree", tree)
+                + KernelOptions.shellOption("--patch", patch)
+                + KernelOptions.shellOption("--config", config)
+                + KernelOptions.shellOption("--llvm", llvmValue(llvm))
                 + (debugOptions == DebugOptions.NONE ? " " : " --" + debugOptions.label() + " ")
-                + kernel.words();
+                + kernel.shellOptions();
         return new LinuxTarget.Request(
                 tree,
                 patch == null ? null : patch.toString(),
@@ -110,7 +114,7 @@ final class LinuxOptions {
                 !noLockdep,
                 kernel.append(),
                 kernel.settings(),
-                words.strip(),
+                replayOptions.strip(),
                 failUnder,
                 lcov,
                 search.verbose(),

@@ -15,7 +15,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin linux list}. */
+/** The command {@code pagetwin linux list}. {@link LinuxLists} and {@link StateList} make the lists. */
 @CommandLine.Command(
         name = "list",
         header = "List calls, start states, promises, kernels and more.",
@@ -82,6 +82,7 @@ final class ListCommand extends Command {
         return ExitCode.PASS;
     }
 
+    /** Boots the kernel of {@code --kernel}, and counts how often each value of the start states arises on it. */
     private Catalog observedStates() {
         try (ProgressReporter progress = progressReporter("list");
                 Runner runner =
@@ -94,6 +95,7 @@ final class ListCommand extends Command {
         }
     }
 
+    /** The names of the lists, for picocli's shell completion and for the error message. */
     static final class Lists implements Iterable<String> {
         @Override
         public Iterator<String> iterator() {

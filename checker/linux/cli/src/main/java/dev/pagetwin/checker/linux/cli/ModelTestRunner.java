@@ -6,7 +6,7 @@ import dev.pagetwin.checker.litmus.check.LitmusDesigns;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs litmus tests on designs. */
+/** Runs the litmus tests of {@code linux run} without a kernel, on designs: implementations that run on the model. */
 record ModelTestRunner(TargetOptions target, ColumnOptions columns, Reporter reporter) implements TestRunner {
     /** @throws BadInput if a program is among the tests */
     @Override
@@ -21,6 +21,7 @@ record ModelTestRunner(TargetOptions target, ColumnOptions columns, Reporter rep
 
     @Override
     public void prepareToWatch() {
+        // Load the designs only to report a wrong option at once.
         columns.load(target.sources());
     }
 }

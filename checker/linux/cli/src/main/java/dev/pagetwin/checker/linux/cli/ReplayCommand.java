@@ -18,7 +18,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin linux replay}. */
+/**
+ * The command {@code pagetwin linux replay}, which runs saved failures (counterexamples) again, on a kernel under QEMU
+ * or on C files in the model. A step file, which lists operations of the model instead of system calls, runs only
+ * there.
+ */
 @CommandLine.Command(
         name = "replay",
         header = "Run counterexamples on a kernel or a C file.",
@@ -83,11 +87,12 @@ final class ReplayCommand extends TargetCommand {
             reject("without --source", "--out");
             rejectStepFiles(inputs);
         }
+        // Check a single counterexample now, before a kernel is built or C files are compiled for it.
         if (hasOneFile && (target.wholeKernel() || !StepFileRunner.accepts(inputs.get(0)))) {
             target.checkInput(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
-        return reports.run(this, Budget.DEFAULT, 0, null, out, context -> {
+        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
             if (target.wholeKernel()) {
                 return target.openKernel(this, context, KernelSearchChoice.NONE).replay(inputs, debug, context);
             }
@@ -104,6 +109,7 @@ final class ReplayCommand extends TargetCommand {
         }
     }
 
+    /** Validates {@code --gdb} and its options for this number of input files, and returns the request. */
     private DebugRequest debugRequest(int inputs) {
         if (!target.wholeKernel()) {
             reject("unless a kernel is booted", "--gdb");

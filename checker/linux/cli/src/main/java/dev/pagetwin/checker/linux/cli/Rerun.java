@@ -51,7 +51,7 @@ final class Rerun {
             }
         }
         if (!given.hasMatchedOption("--kernel")) {
-            line.append(KernelOptions.word(
+            line.append(KernelOptions.shellOption(
                     "--llvm", LinuxOptions.llvmValue(given.<@Nullable String>matchedOptionValue("--llvm", null))));
         }
         return List.of(line.toString(), "with " + Pagetwin.Version.name());
@@ -62,7 +62,7 @@ final class Rerun {
             return " " + name;
         }
         return option.originalStringValues().stream()
-                .map(value -> KernelOptions.word(name, value))
+                .map(value -> KernelOptions.shellOption(name, value))
                 .collect(Collectors.joining());
     }
 }

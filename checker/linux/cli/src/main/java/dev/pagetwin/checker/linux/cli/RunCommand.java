@@ -14,7 +14,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin linux run}: its options choose a {@link TestRunner}. */
+/**
+ * The command {@code pagetwin linux run}, which runs the user's own tests. The options choose a {@link TestRunner}, for
+ * kernels or for the model. With {@code --watch}, a {@link Watch} calls that runner again whenever a file is saved.
+ */
 @CommandLine.Command(
         name = "run",
         header = "Run litmus tests on a design or a kernel, or your programs.",
@@ -91,7 +94,7 @@ final class RunCommand extends TargetCommand {
     }
 
     private TestRunner runner() {
-        TestRunner.Reporter reporter = work -> reports.run(this, Budget.DEFAULT, 0, threads, out, work);
+        TestRunner.Reporter reporter = work -> reports.run(this, Budget.DEFAULT, /* seed= */ 0, threads, out, work);
         if (target.wholeKernel()) {
             return new KernelTestRunner(
                     this, target, columns, new KernelTestRunner.Settings(exhaustive, threads, out), reporter);

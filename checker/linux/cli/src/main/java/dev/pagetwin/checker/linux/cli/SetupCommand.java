@@ -21,7 +21,11 @@ import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code pagetwin linux setup}. */
+/**
+ * The command {@code pagetwin linux setup}, which downloads QEMU, the tools, and Debian's kernels or a source tree.
+ * With {@code --clean} it deletes cached builds instead, and with {@code --kconfig} it prints the config options that a
+ * kernel needs.
+ */
 @CommandLine.Command(
         name = "setup",
         header = "Download QEMU and stock arm64 kernels.",
@@ -35,12 +39,16 @@ import picocli.CommandLine.Option;
             "  pagetwin linux setup --kernel 6.12 --cache /var/tmp/kernels"
         })
 final class SetupCommand extends Command {
+    private static final List<String> DEFAULT_KERNELS = List.of("6.1", "6.12", "newest");
+    private static final String DEFAULT_TREE_VERSION = "6.12";
+
+    /** The options that only concern downloads. */
     private static final String[] FETCH_OPTIONS = {
         "--kernel", "--qemu", "--fetch-tools", "--tree", "--no-sandbox", "--mirror", "--allow-expired"
     };
 
     @Mixin
-    private KernelCacheOptions choice = new KernelCacheOptions();
+    private KernelCacheOptions cacheOptions = new KernelCacheOptions();
 
     @Option(
             names = "--kernel",
@@ -89,31 +97,33 @@ final class SetupCommand extends Command {
         if (clean) {
             reject("with --clean", "--kconfig");
             reject("with --clean", FETCH_OPTIONS);
-            BuildCache builds = new BuildCache(choice.cache().root());
+            BuildCache builds = new BuildCache(cacheOptions.cache().root());
             printLine("freed " + Directories.megabytes(builds.clean()) + " in "
-                    + choice.cache().root());
+                    + cacheOptions.cache().root());
             return ExitCode.PASS;
         }
         String config = kconfig;
         if (config != null) {
             reject("with --kconfig", "--cache");
             reject("with --kconfig", FETCH_OPTIONS);
-            return kconfig(config);
+            return printKconfig(config);
         }
-        Path sources = tree;
-        if (sources != null && kernels.size() > 1) {
+        Path treeDirectory = tree;
+        if (treeDirectory != null && kernels.size() > 1) {
             throw new BadInput("--tree: takes one --kernel, not " + kernels.size());
         }
-        if (sources != null && Files.exists(sources, LinkOption.NOFOLLOW_LINKS)) {
-            throw new BadInput("--tree " + sources + ": exists, expected the name of a new directory");
+        if (treeDirectory != null && Files.exists(treeDirectory, LinkOption.NOFOLLOW_LINKS)) {
+            throw new BadInput("--tree " + treeDirectory + ": exists, expected the name of a new directory");
         }
-        List<String> wanted = kernels.isEmpty() ? List.of("6.1", "6.12", "newest") : kernels;
+        List<String> wanted = kernels.isEmpty() ? DEFAULT_KERNELS : kernels;
         try (ProgressReporter progress = progressReporter("setup")) {
-            Setup setup = host.setup(choice.cache(), this::printLine, progress, stop());
-            (fetchTools ? setup.ignoringPath() : setup).run(sources == null ? wanted : List.of(), qemu);
-            if (sources != null) {
-                String version = setup.sources(kernels.isEmpty() ? "6.12" : kernels.get(0), sources, List.of());
-                printLine("tree: Debian's Linux " + version + " is in " + sources);
+            Setup setup = host.setup(cacheOptions.cache(), this::printLine, progress, stop());
+            Setup fetcher = fetchTools ? setup.ignoringPath() : setup;
+            // With --tree, only the tools are fetched here, and no kernel image.
+            fetcher.run(treeDirectory == null ? wanted : List.of(), qemu);
+            if (treeDirectory != null) {
+                String version = setup.sources(kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0), treeDirectory, List.of());
+                printLine("tree: Debian's Linux " + version + " is in " + treeDirectory);
             }
         } catch (SetupException e) {
             throw new BadInput("setup: " + e.getMessage());
@@ -126,19 +136,22 @@ final class SetupCommand extends Command {
         out().flush();
     }
 
-    private int kconfig(String file) {
+    /**
+     * Prints the options that a {@code .config} lacks, or without a file all that are needed. Returns the exit code.
+     */
+    private int printKconfig(String file) {
         if (file.isEmpty()) {
             out().print(KernelConfig.enough());
             return ExitCode.PASS;
         }
-        List<KernelConfig.MissingOptions> missing = KernelConfig.missing(text(Path.of(file)));
+        List<KernelConfig.MissingOptions> missing = KernelConfig.missing(readConfig(Path.of(file)));
         List<String> lines =
                 missing.stream().map(KernelConfig.MissingOptions::line).toList();
         print(missing.isEmpty() ? List.of(file + ": has all that is needed") : lines);
         return missing.stream().anyMatch(KernelConfig.MissingOptions::required) ? ExitCode.BAD_INPUT : ExitCode.PASS;
     }
 
-    private static String text(Path file) {
+    private static String readConfig(Path file) {
         try {
             String text = Files.readString(file);
             if (text.lines().noneMatch(line -> line.startsWith("CONFIG_"))) {

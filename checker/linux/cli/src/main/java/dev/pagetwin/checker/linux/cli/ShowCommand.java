@@ -28,7 +28,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code pagetwin linux show}. */
+/**
+ * The command {@code pagetwin linux show}, which prints a saved failure (a counterexample) or converts it to HTML, JSON
+ * or a C program. The file may have either of two kinds of counterexample: system calls that failed on a kernel, or
+ * steps that failed on the model. With {@code --serve}, it opens an interactive page in the browser instead.
+ */
 @CommandLine.Command(
         name = "show",
         header = "Print a kernel's counterexample, or make it a C program.",
@@ -43,6 +47,7 @@ import picocli.CommandLine.Parameters;
             "  pagetwin linux show swap.litmus --serve"
         })
 final class ShowCommand extends Command {
+    /** The options that choose the design, which is the implementation on which steps of the model run. */
     private static final String[] DESIGN_OPTIONS = {
         "--design", "--classpath", "--strict", "--source", "--include", "--tree", "--patch"
     };
@@ -55,7 +60,7 @@ final class ShowCommand extends Command {
     private @Nullable Path file;
 
     @Option(names = "--c", paramLabel = "OUT.c", description = "Write a C reproducer to run as init of a VM.")
-    private @Nullable Path program;
+    private @Nullable Path reproducerFile;
 
     @Mixin
     private ShowOptions outputs = new ShowOptions();
@@ -77,7 +82,7 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             reject("with --serve", "--c");
-            return outputs.serve(this, selected(), design -> WholeCalls.opening(file, design, comparison.of(design)));
+            return outputs.serve(this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
         }
         Path given = ShowOptions.required(file);
         if (given.toString().endsWith(Litmus.EXTENSION)) {
@@ -85,39 +90,42 @@ final class ShowCommand extends Command {
         }
         CexFiles.Input input = CexFiles.input(given);
         StepShow steps = outputs.of(this);
-        Output.checkFile("--c", program);
+        Output.checkFile("--c", reproducerFile);
         KernelCex kernel = KernelMail.find(input.name(), input.bytes());
         return kernel == null ? showSteps(given, input, steps) : showCalls(kernel, steps);
     }
 
-    private @Nullable Design selected() {
+    /** The design that the options name, from C files or in Java; null if they name none. */
+    private @Nullable Design selectedDesign() {
         Design compiled = sources.compiledInsteadOf(designs);
         return compiled == null ? designs.selected() : compiled;
     }
 
+    /** Shows a counterexample of the model. If only a C program is wanted, its steps are not run. */
     private int showSteps(Path given, CexFiles.Input input, StepShow steps) {
-        boolean onlyProgram = program != null && !outputs.writesFiles();
-        if (onlyProgram || !steps.usesDesign(input)) {
+        boolean onlyReproducer = reproducerFile != null && !outputs.writesFiles();
+        if (onlyReproducer || !steps.usesDesign(input)) {
             reject("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
-        String source = program == null ? "" : source(input.steps());
-        if (!onlyProgram || outputs.json()) {
-            Design design = selected();
+        String source = reproducerFile == null ? "" : reproducerSource(input.steps());
+        if (!onlyReproducer || outputs.json()) {
+            Design design = selectedDesign();
             steps.show(given, input, design, comparison.of(design));
         }
-        steps.write(program, () -> source);
+        steps.write(reproducerFile, () -> source);
         return ExitCode.PASS;
     }
 
+    /** Shows a counterexample of a kernel. Nothing is run, and {@code writer} only writes the output files. */
     private int showCalls(KernelCex cex, StepShow writer) {
         String mode = "on a counterexample of system calls";
         reject(mode, "--itf");
         reject(mode, DESIGN_OPTIONS);
         writer.write(outputs.html(), () -> KernelCexPage.html(cex));
-        writer.write(program, () -> CReproducer.of(cex));
+        writer.write(reproducerFile, () -> CReproducer.of(cex));
         if (outputs.json()) {
             printJson(KernelCexJson.of(cex));
-        } else if (outputs.html() == null && program == null) {
+        } else if (outputs.html() == null && reproducerFile == null) {
             print(
                     root().quiet()
                             ? List.of(Output.oneLine(cex.finding().failure().text()))
@@ -126,7 +134,8 @@ final class ShowCommand extends Command {
         return ExitCode.PASS;
     }
 
-    private static String source(CexFile file) {
+    /** Translates the steps of the model into a C program. */
+    private static String reproducerSource(CexFile file) {
         try {
             return CReproducer.of(file.counterexample());
         } catch (Untranslatable e) {

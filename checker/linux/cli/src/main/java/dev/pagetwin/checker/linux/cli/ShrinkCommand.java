@@ -8,7 +8,9 @@ import java.nio.file.Path;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 
-/** {@code pagetwin linux shrink}. */
+/**
+ * The command {@code pagetwin linux shrink}, which makes a saved failure as short as it can, on a kernel or on C files.
+ */
 @CommandLine.Command(
         name = "shrink",
         header = "Minimize the counterexample of a kernel or a C file.",

@@ -6,7 +6,11 @@ import dev.pagetwin.checker.linux.oracle.conform.Recordings;
 import dev.pagetwin.checker.model.report.diagram.SeenOnLinux;
 import java.util.List;
 
-/** Supplies the recorded arrows and the rules for page tables to {@code pagetwin spec}. */
+/**
+ * Supplies what is known about real kernels to the pages that {@code pagetwin spec} generates: the changes of page
+ * state that {@code linux conform} has recorded, and the rules for page tables. The main program finds this class as a
+ * service.
+ */
 public final class SiteFindings implements LinuxFindings {
     @Override
     public List<SeenOnLinux> recordings() {

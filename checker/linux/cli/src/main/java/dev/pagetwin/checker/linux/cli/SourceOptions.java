@@ -20,7 +20,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The options that name kernel sources: a tree, a patch series, and C files that run on the model. */
+/**
+ * The options that name kernel sources: a tree, a patch series, and single C files. With {@code --source}, the C files
+ * are compiled into a <em>design</em>, an implementation that runs on the model. Without it, {@code --tree} is built as
+ * a whole kernel.
+ */
 final class SourceOptions {
     @Option(
             names = "--source",
@@ -54,6 +58,7 @@ final class SourceOptions {
     @Spec(Spec.Target.MIXEE)
     private @Nullable CommandSpec command;
 
+    /** The result of {@link #design}, once it has been compiled. */
     private @Nullable SourceDesign compiled;
 
     /** Whether {@code --source} is given. */
@@ -67,6 +72,7 @@ final class SourceOptions {
         return hasFiles() ? null : tree;
     }
 
+    /** Sets the tree, as if {@code --tree} had been given. */
     void useTree(Path directory) {
         tree = directory;
     }
@@ -82,9 +88,9 @@ final class SourceOptions {
      * @throws BadInput if the options conflict, or the files do not compile
      */
     @Nullable
-    Design compiledInsteadOf(DesignOptions java) {
-        if (hasFiles() && java.given()) {
-            throw new BadInput("--source with " + java.option() + ": expected one of them");
+    Design compiledInsteadOf(DesignOptions javaDesigns) {
+        if (hasFiles() && javaDesigns.given()) {
+            throw new BadInput("--source with " + javaDesigns.option() + ": expected one of them");
         }
         if (hasFiles()) {
             return design();
@@ -109,20 +115,21 @@ final class SourceOptions {
      */
     SourceDesign design() {
         try {
-            Path series = patch;
-            SourceDesign loaded = compiled != null
-                    ? compiled
-                    : SourceDesign.of(new SourceDesign.Request(
-                            sources, tree, series == null ? null : top -> patched(top, series), includes));
-
-            compiled = loaded;
+            SourceDesign loaded = compiled;
+            if (loaded == null) {
+                Path series = patch;
+                loaded = SourceDesign.of(new SourceDesign.Request(
+                        sources, tree, series == null ? null : top -> patchedFiles(top, series), includes));
+                compiled = loaded;
+            }
             return loaded;
         } catch (SourceException e) {
             throw e.isLimit() ? new Unsupported(e.lines()) : new BadInput(e.lines());
         }
     }
 
-    private Map<String, String> patched(Path tree, Path patch) {
+    /** Applies a series in memory, and returns the new text of each changed file, by its path in the tree. */
+    private Map<String, String> patchedFiles(Path tree, Path patch) {
         Series series = SeriesReader.read(tree, patch.toString(), System.in);
         if (!series.base().files().isEmpty()) {
             throw new BadInput(

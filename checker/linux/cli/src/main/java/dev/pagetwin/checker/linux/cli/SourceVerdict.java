@@ -29,8 +29,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Runs one command on C files. If they are patched, the verdict is about the patch: the failures of its base are named
- * and set aside.
+ * Runs {@code check}, {@code replay} or {@code explore} on kernel C files that were compiled to run on the model, and
+ * gives the verdict.
+ *
+ * <p>If the files are patched, the verdict is about the patch alone. A failure that the <em>base</em> (the same files
+ * without the patch) has too is <em>set aside</em>: the report names it, but it does not fail the run.
+ * {@link InheritedFailures} decides which those are.
+ *
+ * <p>A failure's <em>signature</em> is the line by which a {@code --baseline} file can accept it. The signatures of a
+ * patch's failures get a prefix, so that a line which was written for the base does not accept them.
  */
 final class SourceVerdict {
     private static final String RANDOM_TEST = "random test";
@@ -39,11 +46,14 @@ final class SourceVerdict {
     private final Compare compare;
     private final RunContext context;
 
-    /** Starts the signature of a patch's failure, so that no line which a baseline has for the base accepts it. */
-    private final String prefix;
+    /** The prefix of the signatures; empty if the files are not patched. */
+    private final String signaturePrefix;
 
-    /** The signatures of the failures that are not the base's, and that the baseline accepts. */
-    private final Set<String> accepted = new ConcurrentSkipListSet<>();
+    /**
+     * The signatures of the failures that the base does not have, and that the baseline accepts. The search threads add
+     * to it.
+     */
+    private final Set<String> acceptedSignatures = new ConcurrentSkipListSet<>();
 
     private List<String> reviewNotes = List.of();
 
@@ -51,41 +61,45 @@ final class SourceVerdict {
         this(design, compare, context, design.inheritedFailures() == null ? "" : "only with the patch: ");
     }
 
-    SourceVerdict(SourceDesign design, Compare compare, RunContext context, String prefix) {
+    SourceVerdict(SourceDesign design, Compare compare, RunContext context, String signaturePrefix) {
         this.design = design;
         this.compare = compare;
         this.context = context;
-        this.prefix = prefix;
+        this.signaturePrefix = signaturePrefix;
     }
 
     /** A random search, which goes on past the failures of the base. */
     RunResult check(RandomCheck.Settings settings) {
-        return judge(subject -> {
-            RandomCheck check = new RandomCheck(subject, compare, settings, context, known(subject));
-            check.leaveRoomFor(() -> setAside(namesOfBase(design, subject)).size());
+        return runAgainstBase(subject -> {
+            RandomCheck check = new RandomCheck(subject, compare, settings, context, isExcused(subject));
+            check.leaveRoomFor(() -> setAsideLines(baseFailureNames(design, subject)).size());
             RunResult result = check.run();
             reviewNotes = check.reviewNotes();
             return result;
         });
     }
 
-    /** The broken rules that only ask for review. Ask after {@link #check}. */
+    /** The notes on hardware rules that the last {@link #check} found broken, and that only ask for a review. */
     List<String> reviewNotes() {
         return reviewNotes;
     }
 
-    /** A counterexample that the base fails too is skipped. */
+    /** Replays counterexamples. One that fails on the base too is skipped. */
     RunResult replay(List<Path> files) {
-        return judge(subject -> new FileCheck(subject, compare, context).run(files));
+        return runAgainstBase(subject -> new FileCheck(subject, compare, context).run(files));
     }
 
-    /** An exhaustive search cannot go on past a failure, so one of the base makes it INCONCLUSIVE. */
+    /**
+     * Runs an exhaustive search. That cannot go on past a failure, so a failure of the base makes it INCONCLUSIVE.
+     *
+     * @param search runs the search, and passes its failure to the given writer
+     */
     RunResult explore(Function<FailureWriter, RunResult> search) {
         List<TestResult> gaps = new ArrayList<>();
         RunResult result = search.apply((cex, failing, notes) -> {
             if (!failing.failsWithoutPatch(
                     cex.bounds(), cex.compare(), Run.of(cex.bounds(), failing, cex.compare(), cex.ops()))) {
-                return signed(Failures.writer(context).write(cex, failing, notes));
+                return withPrefixedSignature(Failures.writer(context).write(cex, failing, notes));
             }
             String reason = "the base fails too (" + cex.divergence().brief()
                     + "), and an exhaustive search cannot go on past that; use pagetwin linux check";
@@ -95,73 +109,88 @@ final class SourceVerdict {
         return gaps.isEmpty() ? result : new RunResult(gaps, List.of());
     }
 
-    private Predicate<RandomSearch.Found> known(SourceDesign subject) {
+    /**
+     * Returns the test by which the random search passes over a failure: the base has it, or the baseline accepts it.
+     */
+    private Predicate<RandomSearch.Found> isExcused(SourceDesign subject) {
         InheritedFailures base = subject.inheritedFailures();
         return found -> {
             if (base != null && base.setsAside(found.preset().bounds(), compare, found.ops(), found.divergence())) {
                 return true;
             }
-            String signature = sign(Failures.signature(found.divergence()));
+            String signature = prefixed(Failures.signature(found.divergence()));
             if (!context.baseline().accepts(signature)) {
                 return false;
             }
-            accepted.add(signature);
+            acceptedSignatures.add(signature);
             return true;
         };
     }
 
     /**
-     * A leak of the base ends each run that meets it. So if there is one, the command runs again without leak checks.
+     * Runs a command, and sets the base's failures aside. A leak in the base ends each test that meets it, which could
+     * hide bugs of the patch. So if there is one, the command runs a second time without leak checks.
      */
-    private RunResult judge(Function<SourceDesign, RunResult> command) {
+    private RunResult runAgainstBase(Function<SourceDesign, RunResult> command) {
         RunResult result = command.apply(design);
-        if (prefix.isEmpty()) {
+        if (signaturePrefix.isEmpty()) {
             return result;
         }
-        List<String> ofBase = new ArrayList<>();
-        List<TestResult> earlier = List.of();
         InheritedFailures base = design.inheritedFailures();
-        if (base != null && !result.hasFailed()) {
-            ofBase.addAll(base.names());
-            if (base.hasLeak() && !context.stop().requested()) {
-                earlier = base.undecided().isEmpty()
-                        ? List.of()
-                        : List.of(ModelVerdicts.judge(new Gaps("leaks", base.undecided())));
-                SourceDesign pastLeaks = design.ignoringLeaks();
-                result = command.apply(pastLeaks);
-                InheritedFailures later = pastLeaks.inheritedFailures();
-                if (later != null && !result.hasFailed()) {
-                    ofBase.addAll(later.names());
-                }
-            }
+        if (base == null || result.hasFailed()) {
+            return report(result, List.of(), Set.of());
         }
-        return report(result, earlier, new TreeSet<>(ofBase));
+        Set<String> baseFailures = new TreeSet<>(base.names());
+        if (!base.hasLeak() || context.stop().requested()) {
+            return report(result, List.of(), baseFailures);
+        }
+
+        // Where the base fails first, a failure of the patched code cannot be attributed. Keep those as a result.
+        List<TestResult> undecidedLeaks = base.undecided().isEmpty()
+                ? List.of()
+                : List.of(ModelVerdicts.judge(new Gaps("leaks", base.undecided())));
+        SourceDesign withoutLeakChecks = design.ignoringLeaks();
+        RunResult secondResult = command.apply(withoutLeakChecks);
+        InheritedFailures secondBase = withoutLeakChecks.inheritedFailures();
+        if (secondBase != null && !secondResult.hasFailed()) {
+            baseFailures.addAll(secondBase.names());
+        }
+        return report(secondResult, undecidedLeaks, baseFailures);
     }
 
-    private RunResult report(RunResult result, List<TestResult> earlier, Set<String> ofBase) {
+    /**
+     * Makes the final result of a command: it prefixes the signatures, and adds the accepted failures and those of the
+     * base.
+     *
+     * @param undecidedLeaks the result on the failures that the first of two runs could not attribute, if any
+     * @param baseFailures the names of the failures that were set aside
+     */
+    private RunResult report(RunResult result, List<TestResult> undecidedLeaks, Set<String> baseFailures) {
         List<TestResult> tests = new ArrayList<>();
         for (TestResult test : result.tests()) {
             if (!test.known()) {
-                tests.add(test.isNewFailure() ? signed(test) : test);
-            } else if (result.hasFailed() && accepted.contains(sign(test.signature()))) {
-                tests.add(acceptedFailure(sign(test.signature())));
+                tests.add(test.isNewFailure() ? withPrefixedSignature(test) : test);
+            } else if (result.hasFailed() && acceptedSignatures.contains(prefixed(test.signature()))) {
+                tests.add(acceptedFailure(prefixed(test.signature())));
             }
         }
         if (!result.hasFailed()) {
-            // After a failure, this set also has what other threads have met in later runs.
-            accepted.forEach(signature -> tests.add(acceptedFailure(signature)));
-            tests.addAll(earlier);
+            // The set is used whole only without a failure. After one, its contents depend on the timing of the
+            // threads.
+            acceptedSignatures.forEach(signature -> tests.add(acceptedFailure(signature)));
+            tests.addAll(undecidedLeaks);
         }
         List<String> summary = new ArrayList<>(result.summary());
-        summary.addAll(setAside(ofBase));
-        String conclusion = conclusion(result, tests, ofBase.size());
+        summary.addAll(setAsideLines(baseFailures));
+        String conclusion = conclusion(result, tests, baseFailures.size());
         if (tests.stream().anyMatch(test -> !test.isSkipped())) {
-            ofBase.forEach(name -> tests.add(ModelVerdicts.judge(new KnownFailure("base", name))));
+            baseFailures.forEach(name -> tests.add(ModelVerdicts.judge(new KnownFailure("base", name))));
         }
         return new RunResult(tests, summary, conclusion, result.json(), result.html());
     }
 
-    private static Set<String> namesOfBase(SourceDesign... designs) {
+    /** The names of the failures that have been set aside so far, in any of these designs. */
+    private static Set<String> baseFailureNames(SourceDesign... designs) {
         Set<String> names = new TreeSet<>();
         for (SourceDesign patched : designs) {
             InheritedFailures base = patched.inheritedFailures();
@@ -172,16 +201,18 @@ final class SourceVerdict {
         return names;
     }
 
-    private static List<String> setAside(Set<String> ofBase) {
-        return ofBase.isEmpty()
+    /** The summary's lines on the failures that were set aside. */
+    private static List<String> setAsideLines(Set<String> baseFailures) {
+        return baseFailures.isEmpty()
                 ? List.of()
-                : Wrap.words("set aside   ", "without the patch too: " + String.join("; ", ofBase));
+                : Wrap.words("set aside   ", "without the patch too: " + String.join("; ", baseFailures));
     }
 
-    private static String conclusion(RunResult result, List<TestResult> tests, int ofBase) {
+    /** The text of the last line, or empty for the default text. */
+    private static String conclusion(RunResult result, List<TestResult> tests, int baseFailureCount) {
         Verdict verdict = RunResult.verdictOf(tests);
-        if (verdict == Verdict.PASS && ofBase > 0) {
-            return "no new failure; " + Phrases.count(ofBase, "failure") + " of the base set aside";
+        if (verdict == Verdict.PASS && baseFailureCount > 0) {
+            return "no new failure; " + Phrases.count(baseFailureCount, "failure") + " of the base set aside";
         }
         if (result.hasFailed() && result.conclusion().isEmpty()) {
             return "the patch has a failure that its base does not have";
@@ -189,16 +220,19 @@ final class SourceVerdict {
         return verdict == result.verdict() ? result.conclusion() : "";
     }
 
-    /** The caller applies the baseline, and says what it has accepted. */
+    /**
+     * A failed result with a signature that the baseline lists. The caller applies the baseline, and so reports it as
+     * accepted.
+     */
     private static TestResult acceptedFailure(String signature) {
         return ModelVerdicts.judge(new Diverged(RANDOM_TEST, signature)).withSignature(signature);
     }
 
-    private TestResult signed(TestResult failure) {
-        return failure.withSignature(sign(failure.signature()));
+    private TestResult withPrefixedSignature(TestResult failure) {
+        return failure.withSignature(prefixed(failure.signature()));
     }
 
-    private String sign(String signature) {
-        return prefix.isEmpty() ? signature : prefix + signature.strip();
+    private String prefixed(String signature) {
+        return signaturePrefix.isEmpty() ? signature : signaturePrefix + signature.strip();
     }
 }

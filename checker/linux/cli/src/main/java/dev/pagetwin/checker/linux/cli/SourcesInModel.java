@@ -32,7 +32,16 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The first stage of {@code linux check --tree}: does what {@code linux check --source --patch} does.
+ * The first stage of {@code linux check --tree}. A few kernel C files ({@link KernelSource}) can be compiled against
+ * stub headers, and run on pagetwin's model without a kernel. If a series changes one, this tests it as
+ * {@code linux check --source --patch} would:
+ *
+ * <ol>
+ *   <li>Copy the file and its headers, as they are before the series, to a temporary directory.
+ *   <li>Compile them with and without the series.
+ *   <li>Run a random search, in which {@link SourceVerdict} ignores the failures that both versions have.
+ *   <li>If that fails, but the series also changes a header that a stub replaces, the result is only INCONCLUSIVE.
+ * </ol>
  *
  * @param patch the value of {@code --patch}, for the replay command
  */
@@ -41,12 +50,14 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
     public List<String> affectedFiles(Path tree, Series series) {
         List<String> changed =
                 series.changes().stream().map(Series.FileChange::path).toList();
-        return Stream.of(KernelSource.values())
-                .filter(source -> changed.contains(source.path())
-                        || Files.exists(tree.resolve(source.path()))
-                                && source.headers().stream().anyMatch(changed::contains))
-                .map(KernelSource::path)
-                .toList();
+        List<String> affected = new ArrayList<>();
+        for (KernelSource source : KernelSource.values()) {
+            boolean changesHeader = source.headers().stream().anyMatch(changed::contains);
+            if (changed.contains(source.path()) || (changesHeader && Files.exists(tree.resolve(source.path())))) {
+                affected.add(source.path());
+            }
+        }
+        return affected;
     }
 
     /** @throws Unsupported without clang, or if either version of the file needs more than our stub headers have */
@@ -57,15 +68,15 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                 .findFirst()
                 .orElseThrow();
         try {
-            Path base = Files.createTempDirectory("pagetwin-base");
+            Path baseDirectory = Files.createTempDirectory("pagetwin-base");
             try {
-                SourceDesign design = compile(source, tree, series, base);
+                SourceDesign design = compile(source, tree, series, baseDirectory);
                 RunResult result =
                         search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
-                List<String> stubbed = changedStubs(source, series, base);
-                return result.hasFailed() && !stubbed.isEmpty() ? doubted(result, stubbed) : result;
+                List<String> stubbedHeaders = changedStubs(source, series, baseDirectory);
+                return result.hasFailed() && !stubbedHeaders.isEmpty() ? asInconclusive(result, stubbedHeaders) : result;
             } finally {
-                Directories.delete(base);
+                Directories.delete(baseDirectory);
             }
         } catch (IOException e) {
             throw new Unsupported("cannot copy its sources, " + Output.reason(e));
@@ -82,14 +93,18 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         }
     }
 
-    /** The user's tree may be at either end of the series, so the files of the base are first copied to a directory. */
-    private static SourceDesign compile(KernelSource source, Path tree, Series series, Path base)
+    /**
+     * Compiles both versions of a file. The user's tree may or may not have the series applied, so the unpatched files
+     * are first put together in the directory {@code baseDirectory}.
+     */
+    private static SourceDesign compile(KernelSource source, Path tree, Series series, Path baseDirectory)
             throws IOException, SourceException {
         List<String> names = new ArrayList<>(source.headers());
         names.addAll(source.files());
         for (String name : names) {
-            Path copy = base.resolve(name);
+            Path copy = baseDirectory.resolve(name);
             Files.createDirectories(copy.resolveSibling("."));
+            // The overlay has an entry only for a file that differs from the user's tree.
             Overlay.Entry entry = series.base().files().get(name);
             if (entry == null && Files.exists(tree.resolve(name))) {
                 Files.copy(tree.resolve(name), copy);
@@ -103,18 +118,22 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                 patched.put(change.path(), change.after());
             }
         }
-        List<Path> files = source.files().stream().map(base::resolve).toList();
-        return SourceDesign.of(new SourceDesign.Request(files, base, unused -> patched));
+        List<Path> files = source.files().stream().map(baseDirectory::resolve).toList();
+        return SourceDesign.of(new SourceDesign.Request(files, baseDirectory, unused -> patched));
     }
 
-    /** The headers that the series changes and the file may use, but for which the model has stubs. */
-    private static List<String> changedStubs(KernelSource source, Series series, Path base) {
-        Path file = base.resolve(source.path());
+    /**
+     * Returns the headers that the series changes and the file may use, but that the model replaces by stubs. The file
+     * may use any header of its architecture, and those that it includes by name.
+     */
+    private static List<String> changedStubs(KernelSource source, Series series, Path baseDirectory) {
+        Path file = baseDirectory.resolve(source.path());
         String code = (Files.exists(file) ? Directories.text(file) : "")
                 + series.changes().stream()
                         .filter(change -> change.path().equals(source.path()))
                         .map(Series.FileChange::after)
                         .collect(Collectors.joining());
+        // For arch/arm64/mm/contpte.c, this is arch/arm64/include/.
         String archHeaders = source.path().replaceFirst("^(arch/\\w+/).*", "$1include/");
         return series.changes().stream()
                 .map(Series.FileChange::path)
@@ -124,27 +143,32 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                 .toList();
     }
 
-    /** The half of the series that the model has not seen may be what makes the other half right. */
-    private static RunResult doubted(RunResult failed, List<String> stubbed) {
+    /**
+     * Turns a failure into an INCONCLUSIVE result. The model has not seen the series' changes to stubbed headers, and
+     * those may be what makes the rest of the series correct.
+     */
+    private static RunResult asInconclusive(RunResult failed, List<String> stubbedHeaders) {
         List<String> reasons = failed.tests().stream()
                 .filter(TestResult::isNewFailure)
                 .map(test ->
-                        test.message() + ", but the model lacks the series' change to " + Phrases.first(2, stubbed))
+                        test.message() + ", but the model lacks the series' change to " + Phrases.first(2, stubbedHeaders))
                 .toList();
         return new RunResult(List.of(ModelVerdicts.judge(new Gaps("stubs", reasons))), failed.summary());
     }
 
     /**
-     * The options with which the user's tree gives the patched file. That tree need not be at either end of the series.
+     * The options of {@code linux replay} that compile the patched file from the user's tree. That tree may be before
+     * the series, after it, or somewhere else; in the last case the text asks the user to apply the series.
      */
     private String replayOptions(KernelSource source, Path tree, Series series) {
-        String options = " --source " + String.join(",", source.files()) + KernelOptions.word("--tree", tree);
+        String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
         if (series.base().files().isEmpty()) {
-            return options + KernelOptions.word("--patch", patch);
+            return options + KernelOptions.shellOption("--patch", patch);
         }
         return series.patched().files().isEmpty() ? options : options + ", once the tree has the whole series";
     }
 
+    /** Runs the random search, and names its results after the file. */
     private static RunResult search(
             KernelSource source, SourceDesign design, String replayOptions, RunContext context) {
         String file = Directories.name(Path.of(source.path()));

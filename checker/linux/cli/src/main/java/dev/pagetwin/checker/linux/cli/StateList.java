@@ -25,10 +25,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** {@code pagetwin linux list states}. */
+/**
+ * Makes the output of {@code pagetwin linux list states}.
+ *
+ * <p>A search on a kernel begins in <em>start states</em>. Each is a folio in some condition, described by one value
+ * for each dimension, such as {@code backing=shared,folio=pmd}. Without a kernel, the list explains each value. With
+ * one, it shows whether the kernel really gets into the conditions that the values claim: a request for a THP, say, may
+ * be refused.
+ */
 final class StateList {
     private StateList() {}
 
+    /** Lists each value with its meaning, and the other values that it needs. */
     static Catalog constraints() {
         return Catalog.of(
                 Dimension.VALUES,
@@ -47,24 +55,30 @@ final class StateList {
         return StartState.DEFAULT.values().contains(value);
     }
 
+    /** A line for each constraint of a value, with the condition under which it applies. */
     private static Stream<String> needs(Value value) {
         return value.needs().stream()
                 .map(need -> "needs " + String.join(" ", need.item())
                         + (need.guard().isEmpty() ? "" : " if " + String.join(" ", need.guard())));
     }
 
-    /** Builds the covering start states. One that fails may show a security bug, so it is only counted. */
+    /**
+     * Builds a set of start states that covers all values on a kernel. For each value, it counts the states that claim
+     * it, and those whose pages really show it. A state that cannot be built may show a security bug, so it is not
+     * named.
+     */
     static Catalog observed(Runner runner, Progress progress) {
         Capabilities kernel = FeatureProbe.features(runner);
-        StartStates valid = new StartStates(kernel);
-        List<StartState> starts = valid.covering(new Dice(1));
+        StartStates validStarts = new StartStates(kernel);
+        List<StartState> starts = validStarts.covering(new Dice(/* seed= */ 1));
+        // Both arrays are indexed by the id of a value.
         int[] claimed = new int[Dimension.VALUES.size()];
         int[] observed = new int[claimed.length];
         int built = 0;
         for (int i = 0; i < starts.size(); i++) {
             progress.at("building start states", i, starts.size());
             StartState start = starts.get(i);
-            List<PageState> pages = pages(runner, kernel, start);
+            List<PageState> pages = buildAndReadPages(runner, kernel, start);
             if (!pages.isEmpty()) {
                 built++;
                 start.values().stream().filter(start::tests).forEach(value -> claimed[value.id()]++);
@@ -73,12 +87,13 @@ final class StateList {
                         .forEach(value -> observed[value.id()]++);
             }
         }
+        // A heading that starts with ">" aligns its column to the right.
         Table table = new Table("value", ">claimed", ">observed", "note");
         List<ObservedJson> json = new ArrayList<>();
         for (Value value : Dimension.VALUES) {
             int claims = claimed[value.id()];
             int seen = observed[value.id()];
-            Feature missing = valid.unsupported().get(value);
+            Feature missing = validStarts.unsupported().get(value);
             boolean invisible = claims > 0 && value.shows().isEmpty();
             String note = "";
             if (missing != null) {
@@ -97,7 +112,7 @@ final class StateList {
     }
 
     /** Builds a start state and returns its pages, or none if it cannot be built. */
-    private static List<PageState> pages(Runner runner, Capabilities kernel, StartState start) {
+    private static List<PageState> buildAndReadPages(Runner runner, Capabilities kernel, StartState start) {
         AddressSpace space = AddressSpace.of(kernel, new State(start));
         if (space == null) {
             return List.of();
@@ -106,7 +121,7 @@ final class StateList {
                 space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
         Outcome outcome = runner.pauseAfter(null, program);
         return outcome.paused()
-                ? Behaviour.of(program, outcome.trace(), 1, Map.of()).pages()
+                ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of()).pages()
                 : List.of();
     }
 

@@ -29,7 +29,19 @@ import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Mixin;
 
-/** The options that select a {@link Target}: a kernel tree, a kernel image, or C files on the model. */
+/**
+ * The options that choose what a command tests, and the code that opens that {@link Target}. There are three kinds:
+ *
+ * <ul>
+ *   <li>{@code --tree}: a source tree with a patch series, which is built and booted under QEMU;
+ *   <li>{@code --kernel}: a ready-made kernel image, which is booted under QEMU;
+ *   <li>{@code --source}: single C files, which run on the model. {@code --tree} then only supplies files.
+ * </ul>
+ *
+ * <p>The first two are "whole kernels". An option that the chosen target would ignore is an error:
+ * {@code command.reject(mode, options)} throws if one of the options was given, and says that it has no effect in that
+ * mode.
+ */
 final class TargetOptions {
     @Mixin
     private SourceOptions sources = new SourceOptions();
@@ -90,11 +102,14 @@ final class TargetOptions {
         }
     }
 
-    /** The target of {@code --kernel} or {@code --tree}. */
+    /**
+     * Returns the target of {@code --kernel} or {@code --tree}. A kernel image is fetched now, and a tree is built
+     * later.
+     */
     WholeKernel openKernel(Command command, RunContext context, KernelSearchChoice search) {
         Path tree = sources.treeToBuild();
         if (tree == null) {
-            return image(kernel, command, context, search);
+            return imageTarget(kernel, command, context, search);
         }
         return new LinuxTarget(
                 linux.request(tree, sources.patch(), kernel, search),
@@ -104,14 +119,17 @@ final class TargetOptions {
                 new SourcesInModel(sources.patch()));
     }
 
-    /** The kernel of {@code run}, or the kernels that it compares with each other and with these designs. */
+    /**
+     * Opens the kernel of {@code linux run}. With several kernels, or with designs (implementations that run on the
+     * model), it returns a comparison that has a column for each.
+     */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
         Map<String, KernelOptions> named = kernel.byKernel();
         if (named.size() == 1 && designs.isEmpty()) {
             return openKernel(command, context, KernelSearchChoice.NONE).open();
         }
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        named.forEach((name, options) -> targets.put(name, image(options, command, context, KernelSearchChoice.NONE)));
+        named.forEach((name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
         return new KernelComparison(
                 targets,
                 designs.isEmpty()
@@ -131,13 +149,14 @@ final class TargetOptions {
                 Rerun.lines(command));
     }
 
-    private KernelTarget image(KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
+    /** Fetches or unpacks the kernel image that {@code options} name, and returns it as a target without a patch. */
+    private KernelTarget imageTarget(KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),
                 null,
-                options.words(),
-                options.stock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
+                options.shellOptions(),
+                options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(command, search),
                 search.regressions(),
                 search.verbose(),
@@ -174,7 +193,10 @@ final class TargetOptions {
         return new Watch.Inputs(tests, sources.treeToBuild(), kernelFiles);
     }
 
-    /** With {@code --tree}, programs are compiled later, when the series has been read. */
+    /**
+     * Compiles the user's C programs for {@code --kernel}. With {@code --tree} they are compiled later, once the series
+     * is read.
+     */
     UserTests compile(UserTests tests, Command command, RunContext context) {
         if (!kernel.given()) {
             return tests;
@@ -187,7 +209,10 @@ final class TargetOptions {
         }
     }
 
-    /** A question may be about a small part of a series, so it needs no coverage unless the user asks for it. */
+    /**
+     * Turns off the demand for coverage, unless the user has given {@code --fail-under}. This is for {@code run} and
+     * {@code replay}, whose tests may concern only a small part of a series.
+     */
     void acceptAnyCoverage(Command command) {
         if (!command.commandLine().getParseResult().hasMatchedOption("--fail-under")) {
             linux.acceptAnyCoverage();
@@ -198,13 +223,16 @@ final class TargetOptions {
         return sources;
     }
 
+    /** Whether the target is booted under QEMU, as opposed to C files on the model. */
     boolean wholeKernel() {
         return kernel.given() || sources.treeToBuild() != null;
     }
 
     /** Rejects a missing or malformed counterexample before a kernel is fetched, built or booted. */
     void checkInput(Path file) {
-        if (file.toString().equals("-") || Files.exists(file) && !Files.isRegularFile(file)) {
+        // Standard input and pipes can be read only once, so they cannot be checked ahead.
+        boolean isStream = file.toString().equals("-") || (Files.exists(file) && !Files.isRegularFile(file));
+        if (isStream) {
             return;
         }
         if (KernelInputs.read(file) instanceof KernelInput.Calls && !wholeKernel()) {

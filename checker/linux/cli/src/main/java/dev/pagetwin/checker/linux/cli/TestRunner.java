@@ -14,10 +14,13 @@ interface TestRunner extends AutoCloseable {
         int report(Function<RunContext, RunResult> work);
     }
 
-    /** Returns the exit code. */
+    /** Runs these tests, prints their report, and returns the exit code. */
     int run(List<Path> files);
 
-    /** Opens the target. No save can correct an option, so a wrong one must end the command here. */
+    /**
+     * Opens the target before {@code --watch} starts. Saving a file cannot correct an option, so a wrong one must end
+     * the command here.
+     */
     void prepareToWatch();
 
     /** Releases the target. A later run opens it again. */

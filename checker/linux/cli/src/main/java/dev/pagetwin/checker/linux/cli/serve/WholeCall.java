@@ -31,14 +31,27 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** A call of a litmus test, made from start to end with nothing in between. It does what it asks for. */
+/**
+ * A system call that the user can make on the live page, the interactive view of the model in the browser.
+ *
+ * <p>The page normally advances the model by <em>steps</em>, which are atomic operations of the kernel. A whole call,
+ * written as in a litmus test ({@code mmap mte=yes}), runs all the steps of one system call with nothing in
+ * between. The kernel's free choices go the usual way: the call does what it asks for, and no allocation fails. A call
+ * that cannot be made in the current state is refused with a {@link BadInput} that says why.
+ */
 record WholeCall(Call call) implements Moves.Move {
+    /** The kernel's choices, with every operation available and the policy of the newest release. */
     private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
 
-    /** An address, offset, tag or datum as the page shows it, where a litmus test has a decimal number. */
+    /**
+     * A value after {@code =} in the notation of steps, which the page shows: an address such as {@code v2}, an offset
+     * such as {@code o1}, or a hex digit for a tag or datum. A call needs these as decimal numbers.
+     */
     private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
-    /** Calls that the model takes for granted, or that only repeat another call here. */
+    /**
+     * The calls that the page does not suggest: the model takes them for granted, or they act like another call in it.
+     */
     private static final Set<CallType> NOT_OFFERED = EnumSet.of(
             CallType.OBSERVE,
             CallType.SLEEP,
@@ -59,6 +72,10 @@ record WholeCall(Call call) implements Moves.Move {
         return Stream.of(CallType.values()).anyMatch(type -> type.text().equals(name));
     }
 
+    /**
+     * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, the selected
+     * page.
+     */
     static WholeCall parse(String line, Surroundings near) {
         List<String> arguments = CallType.named(line.split(" ", 2)[0]).args().stream()
                 .map(Arg::text)
@@ -72,21 +89,27 @@ record WholeCall(Call call) implements Moves.Move {
         }
     }
 
+    /** Converts a match of {@link #VALUE_OF_STEP}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }
 
-    /** The usual forms of a call by one process: on the chosen page, and on its whole folio. */
+    /**
+     * The calls of one type that the page suggests for a process: the usual variants, on the selected page and on its
+     * whole folio. Variants that the model lacks are left out.
+     */
     static List<WholeCall> forms(CallType type, MmId mm, Surroundings near) {
         if (NOT_OFFERED.contains(type) || CallPlans.lacking(Call.of(type)) != null) {
             return List.of();
         }
 
         List<Call> usual = new ArrayList<>(AnyCalls.formsOf(type));
-        // The page shows the first form. Tags are its subject, and a test's 'any' leaves the file to the test.
+        // The page shows the first form, and false sorts first. So mmap starts with a tagged mapping, and any other
+        // call with a form that is not just its defaults.
         usual.sort(
                 Comparator.comparing(form -> type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type))));
         if (type == CallType.MMAP) {
+            // The usual forms have no shared mapping.
             usual.add(usual.get(0).with(Arg.MAP, "shared"));
         }
         List<Call> forms = usual.stream()
@@ -139,6 +162,11 @@ record WholeCall(Call call) implements Moves.Move {
         return CallInProgress.on(start.bounds(), call, USUAL);
     }
 
+    /**
+     * Refuses a call that could not finish, that needs something the model lacks, or that took no step.
+     *
+     * @param last the call's last move, or null if it did not finish
+     */
     private void requireEffect(@Nullable PlanMove last, CallInProgress ended, Machine start) {
         if (last == null) {
             List<String> unfinished = Finishing.unfinished(start);
@@ -159,6 +187,7 @@ record WholeCall(Call call) implements Moves.Move {
         }
     }
 
+    /** The text of a move's first remark of this kind, such as the call's result. */
     private static Optional<String> remark(PlanMove move, Remark.Kind kind) {
         return move.remarks().stream()
                 .filter(remark -> remark.kind() == kind)
@@ -166,15 +195,18 @@ record WholeCall(Call call) implements Moves.Move {
                 .findFirst();
     }
 
-    /** A litmus test gets a machine that fits its calls. Here the machine came first. */
+    /**
+     * Refuses a call whose arguments do not fit the machine. A litmus test gets a machine that is sized for its calls,
+     * but on the page the machine exists first.
+     */
     private void checkArguments(Machine machine) {
         Bounds bounds = machine.bounds();
         requireAtMost(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
         if (call.type().takes(Arg.VA)) {
             requireAtMost(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");
         }
-        if (call.is(Arg.MAP, "shared")
-                || call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA)) {
+        boolean actsOnFile = call.type().takes(Arg.OFF) && !call.type().takes(Arg.VA);
+        if (call.is(Arg.MAP, "shared") || actsOnFile) {
             requireAtMost(call.get(Arg.OFF) + call.len(), bounds.offsets(), "shmem page");
         }
         requireAtMost(call.get(Arg.GRANULE) + call.get(Arg.GRANULES), bounds.granules(), "granule");

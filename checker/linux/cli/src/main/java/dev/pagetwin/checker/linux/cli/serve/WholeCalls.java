@@ -22,7 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Gives the live page the calls of a litmus test. Its search then tries those of {@code any}. */
+/**
+ * Lets the live page, the interactive view of the model in the browser, offer whole system calls ({@link WholeCall})
+ * beside the model's single steps. The page's search then tries these calls too, at each address near the selected
+ * page.
+ */
 public final class WholeCalls implements Moves {
     private WholeCalls() {}
 

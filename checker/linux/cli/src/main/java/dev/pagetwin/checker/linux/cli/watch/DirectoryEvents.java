@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The changes in a growing set of directories, from inotify. Each method throws {@link BadInput} at one of its limits.
+ * Reports the changes in a set of directories, through Java's {@code WatchService}, which uses inotify. Directories can
+ * be added at any time. If a limit of inotify is reached, the methods throw a {@link BadInput} that names the sysctl to
+ * raise.
  */
 final class DirectoryEvents implements AutoCloseable {
     private final WatchService service;
@@ -32,7 +34,7 @@ final class DirectoryEvents implements AutoCloseable {
         }
     }
 
-    /** Watches a directory. If it does not exist, its nearest ancestor tells when it comes back. */
+    /** Watches a directory. If it does not exist, this watches its nearest ancestor, which reports its creation. */
     void add(Path directory) {
         try {
             directory
@@ -53,8 +55,8 @@ final class DirectoryEvents implements AutoCloseable {
     }
 
     /**
-     * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each is listed after its
-     * watch has begun.
+     * Watches a directory and its subdirectories except {@code .git}, and returns their files. Each directory is listed
+     * after its watch has begun, so that no new file is missed.
      */
     List<Path> addBelow(Path directory) {
         add(directory);
@@ -77,7 +79,10 @@ final class DirectoryEvents implements AutoCloseable {
                 : Stream.of(names).map(directory::resolve).toList();
     }
 
-    /** Returns the real paths that have changed since the last call. A directory stands for events that it has lost. */
+    /**
+     * Returns the real paths that have changed since the last call. If a directory has lost events or is gone, its own
+     * path is returned.
+     */
     Set<Path> take() {
         Set<Path> changed = new HashSet<>();
         for (WatchKey key = service.poll(); key != null; key = service.poll()) {

@@ -23,21 +23,25 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tells which tests were saved, and whether the kernel has changed. An event only prompts a look at the files, so it
- * does not matter how an editor saves them.
+ * Tells {@code run --watch} which tests the user has saved, and whether the kernel's files have changed.
+ *
+ * <p>It keeps a <em>stamp</em> of each file: its inode, size and change time. An inotify event is only a reason to take
+ * all stamps again and compare them, so it does not matter whether an editor writes in place or renames a copy. The
+ * sources of a kernel tree are too many for that, and are left to {@link TreeWatch}.
  */
 final class Saves implements AutoCloseable {
     /** How long the files must stay as they are. A save may be several writes, and a checkout is many. */
     private static final Duration QUIET = Duration.ofMillis(100);
 
-    /** The names that count in a directory of patches. It may also get the files that a run writes. */
+    /** The names of the files that count in a directory of patches. Others may be the output of a run. */
     private static final Pattern PATCH = Pattern.compile("series|[^.].*\\.(patch|diff|mbox|mbx|eml)(\\.gz)?");
 
     private final Watch.Inputs inputs;
     private final DirectoryEvents events = new DirectoryEvents();
     private final @Nullable TreeWatch tree;
-    /** The files as they were before the last run. So a save during a run counts. */
-    private Stamps answered = new Stamps(Map.of(), Map.of());
+
+    /** The stamps from before the last run, so that a save during a run is noticed afterwards. */
+    private Stamps stampsOfLastRun = new Stamps(Map.of(), Map.of());
 
     /** The tests that are new or changed, and the changed files of the kernel. */
     record Saved(List<Path> tests, SortedSet<Path> kernelFiles) {}
@@ -51,21 +55,23 @@ final class Saves implements AutoCloseable {
         this.tree = linux == null ? null : new TreeWatch(linux);
     }
 
-    /** Takes the files as they are now for unchanged. */
+    /** Takes the first stamps. Only later changes count as saves. */
     void start() {
-        answered = stampFiles();
+        stampsOfLastRun = stampFiles();
     }
 
-    /** All tests as of the last save, with the litmus tests of a directory in its place. */
+    /** All tests as of the last save. A directory is replaced by the litmus tests in it. */
     List<Path> tests() {
-        return List.copyOf(answered.tests().keySet());
+        return List.copyOf(stampsOfLastRun.tests().keySet());
     }
 
-    /** Waits for a save. Returns null after a stop. */
+    /**
+     * Waits until files have changed and then stayed the same for {@link #QUIET}. Returns null if the user interrupts.
+     */
     @Nullable
     Saved await(Stop stop) {
         SortedSet<Path> kernelFiles = new TreeSet<>();
-        Stamps latest = answered;
+        Stamps latest = stampsOfLastRun;
         while (!stop.requested()) {
             LockSupport.parkNanos(QUIET.toNanos());
             List<Path> sources = tree == null ? List.of() : tree.take();
@@ -74,13 +80,14 @@ final class Saves implements AutoCloseable {
             if (!events.take().isEmpty()) {
                 latest = stampFiles();
             }
-            boolean quiet = sources.isEmpty() && latest.equals(earlier);
-            if (quiet && !(kernelFiles.isEmpty() && latest.equals(answered))) {
-                kernelFiles.addAll(newOrChanged(answered.kernelFiles(), latest.kernelFiles()));
-                // A patch that has left its directory changes the series too.
-                kernelFiles.addAll(newOrChanged(latest.kernelFiles(), answered.kernelFiles()));
-                List<Path> tests = newOrChanged(answered.tests(), latest.tests());
-                answered = latest;
+            boolean isQuiet = sources.isEmpty() && latest.equals(earlier);
+            boolean hasChanges = !kernelFiles.isEmpty() || !latest.equals(stampsOfLastRun);
+            if (isQuiet && hasChanges) {
+                kernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
+                // The reverse comparison finds deleted files. A patch that is gone changes the series too.
+                kernelFiles.addAll(newOrChanged(latest.kernelFiles(), stampsOfLastRun.kernelFiles()));
+                List<Path> tests = newOrChanged(stampsOfLastRun.tests(), latest.tests());
+                stampsOfLastRun = latest;
                 if (!tests.isEmpty() || !kernelFiles.isEmpty()) {
                     return new Saved(tests, kernelFiles);
                 }
@@ -106,7 +113,8 @@ final class Saves implements AutoCloseable {
             for (Path test : testsOf(CexFiles.named(argument))) {
                 String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
                 // A selftest may exist only in the series.
-                if (!stamp.isEmpty() || tree != null && test.normalize().startsWith(UserProgram.SELFTESTS)) {
+                boolean isSelftest = tree != null && test.normalize().startsWith(UserProgram.SELFTESTS);
+                if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
                 }
             }
@@ -116,10 +124,12 @@ final class Saves implements AutoCloseable {
         return new Stamps(tests, kernelFiles);
     }
 
+    /** The tests that an argument names: itself, or for a directory its litmus tests. */
     private List<Path> testsOf(Path argument) {
         if (!Files.isDirectory(argument)) {
             return List.of(argument);
         }
+        // Watch the parent too, in case the directory is replaced.
         events.add(argument.resolve(".."));
         return events.addBelow(argument).stream()
                 .filter(file -> file.toString().endsWith(Litmus.EXTENSION))
@@ -127,6 +137,9 @@ final class Saves implements AutoCloseable {
                 .toList();
     }
 
+    /**
+     * The files that a test is made from: those that it names, the headers of C files, and the source of a selftest.
+     */
     private static List<Path> filesOf(Path test) {
         List<Path> files = new ArrayList<>();
         for (Path file : UserProgram.filesIn(test.toString())) {
@@ -140,6 +153,10 @@ final class Saves implements AutoCloseable {
         return files;
     }
 
+    /**
+     * The files that the kernel is made from, apart from the sources of a tree: git's HEAD, patches, configs and
+     * images. A directory holds patches if there is a tree, and is a build tree otherwise.
+     */
     private List<Path> kernelFiles() {
         List<Path> files = new ArrayList<>(tree == null ? List.of() : tree.headFiles());
         for (Path path : inputs.kernelFiles()) {
@@ -162,7 +179,7 @@ final class Saves implements AutoCloseable {
                 .toList();
     }
 
-    /** Watches a file, also behind a link, and returns its stamp. That is empty if there is no file. */
+    /** Watches a file and, if it is a link, its target. Returns its stamp, which is empty if there is no file. */
     private String stamp(Path file) {
         events.add(Directories.parent(file));
         try {

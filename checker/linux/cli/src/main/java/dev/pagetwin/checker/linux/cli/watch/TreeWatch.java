@@ -12,11 +12,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Notices changes of the sources in a kernel tree. They are too many to compare after each event. */
+/**
+ * Notices changes of the sources in a kernel tree, for {@code run --watch}. The files are too many to compare after
+ * each event as {@link Saves} does, so this trusts the paths in the events.
+ */
 final class TreeWatch implements AutoCloseable {
     /**
-     * The paths that a build may read. A list of what to ignore would miss some report, whose every writing would start
-     * a run.
+     * The paths that a kernel build may read: sources by their suffix, makefiles and Kconfig files, and scripts without
+     * a suffix. This lists what counts, because a list of what to ignore could miss one of our own reports. Writing
+     * that would then start the next run, without end.
      */
     private static final Pattern SOURCE = Pattern.compile(".*\\.([chS]|rs|lds|tbl|sh|awk|pl|bc|asn1|mk|uc)|.*_shipped"
             + "|(.*/)?(Makefile|Kbuild|Kconfig|localversion)[^/]*|(scripts|arch/arm64/tools)/(.*/)?[a-z][^/.]*");
@@ -39,12 +43,14 @@ final class TreeWatch implements AutoCloseable {
         }
     }
 
-    /** The files in which git records a move of HEAD. A commit changes the series, and no source. */
+    /**
+     * The files in which git records a move of HEAD. A commit changes the series under test without touching a source.
+     */
     List<Path> headFiles() {
         Path git = tree.resolve(".git");
         if (Files.isRegularFile(git)) {
-            git = tree.resolve(
-                    Directories.text(git).replaceFirst("^gitdir:", "").strip());
+            // In a worktree, .git is a file that names the real directory.
+            git = tree.resolve(Directories.text(git).replaceFirst("^gitdir:", "").strip());
         }
         return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
     }
@@ -61,6 +67,7 @@ final class TreeWatch implements AutoCloseable {
         return changed.stream().map(tree::relativize).filter(this::isSource).toList();
     }
 
+    /** Whether a path is below a top-level entry of the tree that belongs to the kernel's sources. */
     private boolean isInKernel(Path path) {
         return path.startsWith(tree)
                 && !path.equals(tree)

@@ -15,7 +15,11 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Runs tests, and again whenever they or their kernel change, until the user interrupts. */
+/**
+ * The loop of {@code run --watch}: runs the tests, waits for the user to save a file, and runs tests again, until
+ * Ctrl-C. A saved test runs alone. If a file of the kernel has changed, the kernel is opened anew and all tests run.
+ * {@link Saves} detects the changes.
+ */
 public final class Watch {
     /**
      * The files to follow.
@@ -29,8 +33,12 @@ public final class Watch {
     private final Command command;
     private final ToIntFunction<List<Path>> runTests;
     private final Runnable closeKernel;
-    /** The tests of runs that ended in a mistake, which may have been in another file. */
-    private final Set<Path> unanswered = new HashSet<>();
+
+    /**
+     * The tests whose last run ended in an error, such as a syntax error in one of its files. They are run again after
+     * the next save.
+     */
+    private final Set<Path> testsWithoutResult = new HashSet<>();
 
     private int exitCode = ExitCode.INCONCLUSIVE;
 
@@ -57,15 +65,15 @@ public final class Watch {
             saves.start();
             run(inputs.tests(), saves.tests());
             for (Saves.Saved saved = await(saves); saved != null; saved = await(saves)) {
-                answer(saved, saves.tests());
+                runAfterSave(saved, saves.tests());
             }
         }
         return exitCode;
     }
 
     private static void rejectStream(Path path) {
-        if (path.toString().equals("-")
-                || Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path)) {
+        boolean isPipeOrDevice = Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path);
+        if (path.toString().equals("-") || isPipeOrDevice) {
             throw new BadInput("--watch: " + path + " can be read only once; save it to a file");
         }
     }
@@ -77,45 +85,54 @@ public final class Watch {
         return saves.await(command.stop());
     }
 
-    /** The saved tests run last and by themselves, so that a mistake in another file does not hide their result. */
-    private void answer(Saves.Saved saved, List<Path> allTests) {
+    /**
+     * Runs the tests after a save. Those without a result run first, and the saved ones last and separately, so that an
+     * error in another file does not hide their result.
+     */
+    private void runAfterSave(Saves.Saved saved, List<Path> allTests) {
         boolean newKernel = !saved.kernelFiles().isEmpty();
         if (newKernel) {
             closeKernel.run();
         }
         List<Path> tests = newKernel ? allTests : saved.tests();
         List<Path> overdue = allTests.stream()
-                .filter(test -> unanswered.contains(test) && !tests.contains(test))
+                .filter(test -> testsWithoutResult.contains(test) && !tests.contains(test))
                 .toList();
         printLine("");
         if (!overdue.isEmpty()) {
-            printLine("watch: " + brief(overdue) + " had no result yet");
+            printLine("watch: " + abbreviate(overdue) + " had no result yet");
             run(overdue, overdue);
         }
         if (!tests.isEmpty() && !command.stop().requested()) {
-            printLine("watch: " + brief(newKernel ? saved.kernelFiles() : tests) + " changed");
+            printLine("watch: " + abbreviate(newKernel ? saved.kernelFiles() : tests) + " changed");
             run(tests, tests);
         }
     }
 
-    /** Runs the tests that some arguments stand for. An error that would end the command is only printed. */
+    /**
+     * Runs tests, and records the exit code. An error that would normally end the command is only printed.
+     *
+     * @param arguments the files and directories to run
+     * @param tests the same, with each directory replaced by its tests
+     */
     private void run(List<Path> arguments, List<Path> tests) {
+        // The program's list of errors in writing output files, which it would otherwise print only at exit.
         List<String> errors = command.root().unwritten();
         try {
             int code = runTests.applyAsInt(arguments);
             exitCode = errors.isEmpty() ? code : ExitCode.BAD_INPUT;
-            tests.forEach(unanswered::remove);
+            tests.forEach(testsWithoutResult::remove);
         } catch (BadInput | SetupException | Unsupported e) {
             exitCode = e instanceof Unsupported ? ExitCode.INCONCLUSIVE : ExitCode.BAD_INPUT;
             String.valueOf(e.getMessage()).lines().forEach(errors::add);
-            unanswered.addAll(tests);
+            testsWithoutResult.addAll(tests);
         }
         command.out().flush();
         errors.forEach(error -> printLine("pagetwin: " + error));
         errors.clear();
     }
 
-    private static String brief(Collection<Path> files) {
+    private static String abbreviate(Collection<Path> files) {
         return files.iterator().next() + (files.size() == 1 ? "" : " and " + (files.size() - 1) + " more");
     }
 

@@ -20,6 +20,7 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
+import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.OnlySkips;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
@@ -165,7 +166,7 @@ record KernelPair(
     /** A result for each feature in which the two kernels differ. */
     List<TestResult> compareFeatures(Capabilities patchedFeatures) {
         List<TestResult> results = new ArrayList<>();
-        for (var difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
+        for (Evidence difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
             if (difference instanceof ComparisonEvidence.GainedFeature gained && !probeCompletes(gained.feature(), patchedFeatures)) {
                 continue;
             }
