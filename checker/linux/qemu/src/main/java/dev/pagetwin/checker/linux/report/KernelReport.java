@@ -90,7 +90,7 @@ public record KernelReport(
 
     /** One statement about the run. */
     public record Note(Topic topic, String text, Relevance relevance) {
-        boolean brief() {
+        boolean isInBriefForm() {
             return relevance != Relevance.DETAIL;
         }
     }
@@ -138,25 +138,23 @@ public record KernelReport(
      */
     private List<String> forTerminal() {
         if (verdict() == Verdict.PASS && !patch.isEmpty()) {
-            return withNotes(notes.stream()
-                            .filter(note -> note.relevance() == Relevance.THIS_RUN)
-                            .toList())
-                    .briefLines();
+            List<Note> specific = notes.stream().filter(note -> note.relevance() == Relevance.THIS_RUN).toList();
+            return withNotes(specific).briefLines();
         }
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {
             return briefLines();
         }
         List<Note> kept = new ArrayList<>(notes);
         kept.removeIf(note -> note.topic() == Topic.TESTED || UNTESTED_TOPICS.contains(note.topic()));
-        long gaps = notes.stream()
+        long untestedNotes = notes.stream()
                 .filter(note -> UNTESTED_TOPICS.contains(note.topic()))
                 .map(Note::text)
                 .distinct()
                 .count();
-        if (gaps > 0) {
+        if (untestedNotes > 0) {
             kept.add(new Note(
                     Topic.LEFT_OUT,
-                    Phrases.count(gaps, "note") + " on what was skipped, in the complete report",
+                    Phrases.count(untestedNotes, "note") + " on what was skipped, in the complete report",
                     Relevance.THIS_RUN));
         }
         return withNotes(kept).briefLines();
@@ -168,8 +166,8 @@ public record KernelReport(
 
     /** The result of {@code linux run}: like {@link #listed}, but without the search and without the minor notes. */
     public RunResult brief() {
-        List<Note> few = notes.stream().filter(Note::brief).toList();
-        return new KernelReport(patch, tests, compared, caveats, coverage, null, few, counters, passed).listed();
+        List<Note> majorNotes = notes.stream().filter(Note::isInBriefForm).toList();
+        return new KernelReport(patch, tests, compared, caveats, coverage, null, majorNotes, counters, passed).listed();
     }
 
     /** The result of a command that lists every test, and writes no report file. */
@@ -182,7 +180,7 @@ public record KernelReport(
 
     /** The result of the command, with these lines as its summary. */
     private RunResult toResult(List<String> lines) {
-        return new RunResult(tests, lines, conclusion(), json(), this::html, true);
+        return new RunResult(tests, lines, conclusion(), json(), this::html, /* hasCompleteReport= */ true);
     }
 
     private Verdict verdict() {
@@ -282,7 +280,7 @@ public record KernelReport(
     /** The lines of one topic. The user's tests and the names of files have no label, and are not wrapped. */
     private List<String> row(Topic topic, boolean brief) {
         List<String> texts = notes.stream()
-                .filter(note -> note.topic() == topic && (note.brief() || !brief))
+                .filter(note -> note.topic() == topic && (!brief || note.isInBriefForm()))
                 .map(Note::text)
                 .distinct()
                 .flatMap(text -> topic == Topic.TRIAGE ? text.lines() : Stream.of(text))
@@ -328,6 +326,7 @@ public record KernelReport(
                 coverage == null ? null : coverage.json());
     }
 
+    /** The JSON report. The names of the components are its keys. */
     private record Document(
             List<String> summary,
             Map<String, Long> counters,
@@ -335,14 +334,14 @@ public record KernelReport(
             @Json.OmitNull @Nullable Record coverage) {}
 
     private String html(VerdictLine lastLine) {
+        List<String> header = Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
+                .flatMap(topic -> row(topic, /* brief= */ true).stream())
+                .toList();
         return new PatchPage(
                         patch,
                         lastLine.text(),
                         problems(),
-                        RunPage.Section.ofOutcomes(tests),
-                        Stream.of(Topic.BASE, Topic.BROKEN, Topic.WARNING, Topic.SERIES, Topic.KERNEL)
-                                .flatMap(topic -> row(topic, /* brief= */ true).stream())
-                                .toList(),
+                        RunPage.Section.ofOutcomes(tests), header,
                         changes(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
                         lines(/* brief= */ true, List.of()),

@@ -279,7 +279,9 @@ public final class KernelSummary {
                 .toList();
     }
 
-    /** Notes the calls that the executor had to make in another way, and its errors after the boot. */
+    /**
+     * Notes the calls whose result did not come from one plain system call, and the executor's errors after the boot.
+     */
     private void describeErrors() {
         counters.group(CounterGroup.DETOUR)
                 .forEach((note, calls) -> detail(Topic.GUEST, "in " + Phrases.count(calls, "call") + ", " + note));

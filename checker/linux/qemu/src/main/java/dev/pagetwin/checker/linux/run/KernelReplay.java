@@ -30,17 +30,16 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The commands {@code linux replay} and {@code linux shrink} on a booted kernel. Both take counterexamples, which are
- * files with a program of system calls and the failure that it once showed.
+ * The command {@code linux replay} on a booted kernel. It runs counterexamples, which are files with a program of
+ * system calls and the failure that it once showed, and reports for each whether it still fails.
  *
- * <p>{@code replay} runs each file and reports whether it still fails. {@code shrink} removes calls from one file while
- * the failure stays the same. If a patch is under test, both also use the base, the kernel without it, to tell whether
- * a failure is new.
+ * <p>If a patch is under test, the base (the kernel without the patch) is used in two ways. A failure is tried on it,
+ * to tell whether it is new. And a file that passes is run on it, to tell whether the patch has fixed something.
+ *
+ * <p>Some files record no failure, but a <em>behaviour change</em>: a value that differed between the two kernels in a
+ * way that the specification allows.
  */
 public final class KernelReplay {
-    /** The message of a PASS of {@link #shrink}. */
-    public static final String SHRUNK = "the shrunk counterexample fails from the initial state";
-
     private final KernelRun run;
     private final RunContext context;
     private final KernelSummary summary;
@@ -66,7 +65,7 @@ public final class KernelReplay {
      * @param strict whether a recorded behaviour change fails the run if the two kernels still differ
      */
     public void replay(List<KernelInput> inputs, boolean strict, Debugger debugger) {
-        OverallProgress.stage(context, 1);
+        OverallProgress.stage(context, /* share= */ 1);
         List<Finding> baseFailures = new ArrayList<>();
         for (int i = 0; i < inputs.size() && !context.stop().requested(); i++) {
             context.progress().at("replaying", i, inputs.size());
@@ -89,8 +88,8 @@ public final class KernelReplay {
         runner.coverage().or(ranEarlier);
 
         if (result.end() == ReplayEnd.DIVERGED) {
-            Finding shown = addFailures(input, result, debugger);
-            debugger.stopForGdb(shown.programs(), shown.failure());
+            Finding failing = addFailures(input, result, debugger);
+            debugger.stopForGdb(failing.programs(), failing.failure());
             return List.of();
         }
         ReplayedFile evidence = new ReplayedFile(input.name(), result.end(), result.message());
@@ -117,7 +116,7 @@ public final class KernelReplay {
         if (unpatched == null) {
             return List.of();
         }
-        return new Replayer(unpatched, null, run.features())
+        return new Replayer(unpatched, /* base= */ null, run.features())
                 .replay(input, Code.NONE)
                 .failures();
     }
@@ -133,7 +132,7 @@ public final class KernelReplay {
             debugger.noteWithheld();
             return "";
         }
-        return debugger.listing(replayer.programs(input), null);
+        return debugger.listing(replayer.programs(input), /* failure= */ null);
     }
 
     /**
@@ -143,7 +142,7 @@ public final class KernelReplay {
     private Finding addFailures(KernelInput input, Replayer.Result result, Debugger debugger) {
         for (Finding finding : result.failures()) {
             Judgement judgement = run.judge().judge(finding, /* shrink= */ false);
-            Bug bug = RaceStacks.addTo(asBug(judgement.finding(), judgement), runner, context.stop());
+            Bug bug = RaceStacks.addTo(run.asBug(judgement.finding(), judgement), runner, context.stop());
             TestResult test = debugger.annotate(run.failures().replayed(input.name(), bug), bug);
             // The replay tries other timings of races and other injected faults if those of the file show nothing.
             boolean varied = input instanceof KernelInput.Calls calls
@@ -159,11 +158,6 @@ public final class KernelReplay {
         return result.failures().get(0);
     }
 
-    /** A judged failure that was seen once. */
-    private Bug asBug(Finding shown, Judgement judgement) {
-        return new Bug(shown.signature(), judgement, 1, run.judge().harmsBase(shown));
-    }
-
     /** Reports a file that records a behaviour change, by reading the recorded value on both kernels again. */
     private void addChange(KernelInput.Calls input, boolean strict, String listing) {
         Finding change = input.cex().finding();
@@ -176,69 +170,6 @@ public final class KernelReplay {
             summary.addComparison(List.of(test), strict);
         } else {
             summary.add(test);
-        }
-    }
-
-    /**
-     * Shrinks the failure of an input, and writes it under the name of {@code file}.
-     *
-     * @throws BadInput if the input has a behaviour change, or a regression while there is no base
-     */
-    public void shrink(KernelInput.Calls input, Path file) {
-        Failure recorded = input.recordedFailure();
-        if (recorded.kind() == Failure.Kind.CHANGE) {
-            throw new BadInput(input.name() + ": records a behaviour change, and this needs a failure");
-        }
-        if (recorded.kind() == Failure.Kind.REGRESSION && base == null) {
-            throw new BadInput(input.name() + ": a regression needs --tree and --patch, to compare with the base");
-        }
-        Replayer.Result replayed = replayer.replay(input, Code.NONE);
-        if (replayed.failures().isEmpty()) {
-            summary.add(new NothingToShrink(new ReplayedFile(input.name(), replayed.end(), replayed.message())));
-            return;
-        }
-        Finding original = replayed.failures().get(0);
-        context.progress().at("shrinking", 0, 0);
-        // With a base, the judge shrinks a failure while it finds out whether that is new.
-        Judgement judgement = run.judge().judge(original, base != null);
-        Finding shrunk = judgement.finding();
-        boolean judgeHasShrunk = base != null
-                && (judgement instanceof Judgement.New || original.failure().source() == Failure.Source.BASE);
-        if (!judgeHasShrunk) {
-            // The judge spends little on a known bug, but here the user has asked for it.
-            shrunk = Shrinker.shrink(runner, run.features(), context.stop(), original, smaller -> true, smaller -> false);
-        }
-        if (base != null) {
-            summary.line(Topic.BASE, describeBase(judgement));
-        }
-        writeShrunk(original, shrunk, judgement, file);
-    }
-
-    /** Says whether the base has a failure too, as a line of the summary. */
-    private static String describeBase(Judgement judgement) {
-        if (judgement instanceof Judgement.Known known) {
-            return known.rule().text();
-        }
-        if (judgement instanceof Judgement.Unconfirmed unconfirmed) {
-            return unconfirmed.why().text();
-        }
-        return "does not have this failure";
-    }
-
-    /** Writes the shrunk counterexample under the file name of {@code input}, and reports how many calls are left. */
-    private void writeShrunk(Finding original, Finding shrunk, Judgement judgement, Path input) {
-        KernelFailures rules = run.failures().of(asBug(shrunk, judgement));
-        boolean fromStdin = input.toString().equals("-");
-        String name = fromStdin
-                ? KernelFailures.name(shrunk) + Counterexamples.EXTENSION
-                : String.valueOf(input.getFileName());
-        Path output = rules.path(shrunk, name);
-        ShrunkFile evidence = new ShrunkFile(
-                output, shrunk.program().calls().size(), original.program().calls().size(), rules.write(shrunk, output));
-        summary.add(evidence);
-        if (evidence.written()) {
-            summary.line(Topic.SHRUNK, evidence.message());
-            summary.reportFile(output, rules.withheld(shrunk));
         }
     }
 }

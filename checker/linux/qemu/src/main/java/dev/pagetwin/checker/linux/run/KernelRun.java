@@ -93,10 +93,10 @@ public record KernelRun(
             KernelTarget target,
             Runner runner,
             @Nullable Runner base,
-            RunContext given,
+            RunContext givenContext,
             KernelSummary summary,
             Consumer<KernelRun> command) {
-        RunContext context = OverallProgress.in(given);
+        RunContext context = OverallProgress.in(givenContext);
         KernelRun run = null;
         List<ExecutorError> errorsOfBase = null;
         try {
@@ -106,35 +106,8 @@ public record KernelRun(
                 return null;
             }
             checkGuest(target.vm(), runner, summary);
-            Capabilities kernel = FeatureProbe.features(runner);
-            List<Signature> baseline = readBaseline(target, kernel.release(), context, summary);
-            Judge judge = new Judge(runner, kernel, base, target.vm().changedCode(), baseline, context.stop());
-            run = new KernelRun(
-                    target,
-                    context,
-                    summary,
-                    runner,
-                    base,
-                    kernel,
-                    baseline,
-                    judge,
-                    new ArrayList<>(),
-                    new LinkedHashMap<>(),
-                    new HashMap<>(),
-                    new ArrayList<>(),
-                    new ArrayList<>(),
-                    new BitSet());
-            summary.nameKernel(kernel);
-            Prerequisites prerequisites = new Prerequisites(kernel);
-            if (VerdictTable.passes(prerequisites)) {
-                reportMemoryOptions(target.vm(), runner, summary);
-                summary.reportMissingChecks(target.vm());
-                command.accept(run);
-                summary.addErrorsBetweenPrograms(runner.errorsBetweenPrograms());
-                summary.reportKnownBugs(run.reported);
-            } else {
-                summary.add(prerequisites);
-            }
+            run = probe(target, runner, base, context, summary);
+            run.execute(command);
         } catch (GuestException e) {
             summary.add(new GuestError("guest", e, context.stop().requested()));
         } catch (Runner.Crash crash) {
@@ -146,19 +119,57 @@ public record KernelRun(
         return run;
     }
 
+    /** Probes the features of a booted kernel, and returns a run on it that has no results yet. */
+    private static KernelRun probe(
+            KernelTarget target, Runner runner, @Nullable Runner base, RunContext context, KernelSummary summary) {
+        Capabilities features = FeatureProbe.features(runner);
+        List<Signature> baseline = readBaseline(target, features.release(), context, summary);
+        Judge judge = new Judge(runner, features, base, target.vm().changedCode(), baseline, context.stop());
+        return new KernelRun(
+                target,
+                context,
+                summary,
+                runner,
+                base,
+                features,
+                baseline,
+                judge,
+                /* reported= */ new ArrayList<>(),
+                /* regressions= */ new LinkedHashMap<>(),
+                /* tables= */ new HashMap<>(),
+                /* samples= */ new ArrayList<>(),
+                /* hits= */ new ArrayList<>(),
+                /* ranOnBase= */ new BitSet());
+    }
+
+    /** Runs the command if the kernel has swap and MTE, and adds the notes that every command needs. */
+    private void execute(Consumer<KernelRun> command) {
+        summary.nameKernel(features);
+        Prerequisites prerequisites = new Prerequisites(features);
+        if (!VerdictTable.passes(prerequisites)) {
+            summary.add(prerequisites);
+            return;
+        }
+        reportMemoryOptions(target.vm(), runner, summary);
+        summary.reportMissingChecks(target.vm());
+        command.accept(this);
+        summary.addErrorsBetweenPrograms(runner.errorsBetweenPrograms());
+        summary.reportKnownBugs(reported);
+    }
+
     /**
      * Reports the requests of the executor (the test program in the guest) that failed at boot. Returns whether any
      * that succeed on the base fail the run. Tests would then show only their consequences.
      *
-     * @param ofBase the errors at the boot of the base; null without a base
+     * @param errorsOfBase the errors at the boot of the base; null without a base
      */
     private static boolean reportBootErrors(
-            @Nullable List<ExecutorError> ofBase,
+            @Nullable List<ExecutorError> errorsOfBase,
             List<ExecutorError> errors,
             RunContext context,
             KernelSummary summary) {
         summary.addBootErrors(errors);
-        List<ExecutorError> added = ofBase == null ? List.of() : ExecutorError.added(ofBase, errors);
+        List<ExecutorError> added = errorsOfBase == null ? List.of() : ExecutorError.added(errorsOfBase, errors);
         if (added.isEmpty()) {
             return false;
         }
@@ -283,12 +294,12 @@ public record KernelRun(
      * Reports which of these failures of the base the patch has fixed. Does nothing if the run has failed or was
      * interrupted.
      */
-    void findFixed(List<Finding> ofBase) {
+    void findFixed(List<Finding> baseFailures) {
         if (regressions.isEmpty()
                 && summary.tests().stream().noneMatch(context::fails)
                 && !context.stop().requested()) {
             List<Finding> fixes = new ArrayList<>();
-            for (Finding baseFailure : ofBase) {
+            for (Finding baseFailure : baseFailures) {
                 Finding fix = confirmFix(baseFailure);
                 if (fix != null) {
                     fixes.add(fix);
@@ -302,16 +313,17 @@ public record KernelRun(
      * Returns a failure of the base, shrunk, if the patch fixes it, and otherwise null. It is fixed if this run has not
      * met it on the patched kernel, and if the judge calls it new when the two kernels swap roles.
      */
-    private @Nullable Finding confirmFix(Finding ofBase) {
+    private @Nullable Finding confirmFix(Finding baseFailure) {
         Runner unpatched = base;
         if (unpatched == null
-                || !canShowFix(ofBase)
-                || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(ofBase.failure()))
-                || ofBase.repeatedOn(runner) != null) {
+                || !canShowFix(baseFailure)
+                || reported.stream().anyMatch(bug -> bug.finding().failure().sameAs(baseFailure.failure()))
+                || baseFailure.repeatedOn(runner) != null) {
             return null;
         }
+        // The base takes the place of the tested kernel, and has no changed code.
         Judge reversed = new Judge(unpatched, features, runner, new BitSet(), baseline, context.stop());
-        if (reversed.judge(ofBase, /* shrink= */ true) instanceof Judgement.New fixed
+        if (reversed.judge(baseFailure, /* shrink= */ true) instanceof Judgement.New fixed
                 && fixed.finding().completesAlikeOn(runner, unpatched)) {
             return fixed.finding();
         }
@@ -324,5 +336,10 @@ public record KernelRun(
      */
     static boolean canShowFix(Finding finding) {
         return finding.programs().stream().noneMatch(program -> program.uses(Arg.RACE) || program.uses(Arg.KILL));
+    }
+
+    /** Returns the bug for a judged failure that was seen once. */
+    Bug asBug(Finding finding, Judgement judgement) {
+        return new Bug(finding.signature(), judgement, /* count= */ 1, judge.harmsBase(finding));
     }
 }

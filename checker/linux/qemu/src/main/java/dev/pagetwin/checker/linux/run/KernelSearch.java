@@ -57,14 +57,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Programs begin in a <em>start state</em>, which is a folio in a given condition, such as swapped out and shared. A
  * <em>transition</em> is one call made in one state. The <em>base</em> is the kernel without the patch under test. The
  * base's <em>index</em> records which transitions reach each kernel function, so that the search of a patch can begin
- * with those that reach the changed ones. It takes a search of its own to build, and is cached. Budgets are counted in
+ * with those that reach the changed ones. {@link IndexCache} provides it. Budgets are counted in
  * <em>steps</em>, each the work of an average call.
  */
 public final class KernelSearch {
-    /**
-     * The shares of the remaining progress bar for the early search, for building the index, and for the main search.
-     */
-    private static final double EARLY_PROGRESS = 0.05, INDEX_PROGRESS = 0.7, SEARCH_PROGRESS = 0.85;
+    /** The share of the remaining progress bar that the early search without the index takes. */
+    private static final double EARLY_PROGRESS = 0.05;
+
+
+    /** The share of the remaining progress bar that the main search takes. */
+    private static final double SEARCH_PROGRESS = 0.85;
 
     /**
      * The corpus entries up to this rank become the run's samples. Together they take each known path through the
@@ -147,8 +149,10 @@ public final class KernelSearch {
                 new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image());
         this.validStarts = new StartStates(run.features());
 
+
+        // A resumed search reuses its saved seed, unless the user gives one.
         Path resume = target.search().resume();
-        // A subdirectory can be made owner-only without changing the user's directory.
+        // The results may show security bugs, so they go to a subdirectory that only the user can read.
         Store store = resume == null ? null : new Store(resume.resolve("private"), campaign, context.errors());
         Seed earlier = store == null || target.search().seeded() ? null : store.read("seed", Seed.class);
         this.resumeStore = store;
@@ -177,12 +181,12 @@ public final class KernelSearch {
      * @return the transitions that ran changed code, for the {@link Tree#firstTransitions} of a further search
      */
     public List<State> check(@Nullable Tree tree) {
-        List<KernelInput> inputs =
+        List<KernelInput> counterexamples =
                 target.regressions().stream().map(KernelInputs::read).toList();
         reportSkippedStrategies(target.search().strategies());
         Predicate<BitSet> needsMoreCoverage = tree == null ? executed -> false : tree.incomplete;
         Triage triage = new Triage(run, target.failFast(), needsMoreCoverage);
-        Search search = chooseSearch(tree, inputs, triage);
+        Search search = chooseSearch(tree, counterexamples, triage);
         SearchBudget budget = budget(context, tree == null ? SearchBudget.FOR_KERNEL : SearchBudget.FOR_PATCH);
         runAndReport(search, budget, triage, /* depth= */ 0, tree == null ? ChangeResults.Policy.LENIENT : tree.policy);
         return transitionsThatRanPatch(search.corpus);
@@ -194,20 +198,20 @@ public final class KernelSearch {
      * continued. Otherwise a new search starts from the index. The short search runs even if the index is cached, since
      * the report must not depend on the cache.
      *
-     * @param inputs the counterexamples to replay
+     * @param counterexamples the counterexamples to replay
      */
-    private Search chooseSearch(@Nullable Tree tree, List<KernelInput> inputs, Triage triage) {
+    private Search chooseSearch(@Nullable Tree tree, List<KernelInput> counterexamples, Triage triage) {
         Dice dice = new Dice(seed);
         Dice earlyDice = dice.split();
         List<StartState> starts = validStarts.covering(earlyDice);
         Indexing indexing = tree == null ? null : tree.indexing;
         // An index helps only if there is a base, and changed code to aim at.
         if (tree == null || indexing == null || !kernels.hasBase() || !kernels.hasChangedCode()) {
-            return planCheck(tree, null, inputs, starts, dice);
+            return planCheck(tree, /* index= */ null, counterexamples, starts, dice);
         }
 
         if (indexing.stepsBefore > 0) {
-            Search early = planCheck(tree, null, inputs, starts, earlyDice);
+            Search early = planCheck(tree, /* index= */ null, counterexamples, starts, earlyDice);
             run.releaseVms();
             OverallProgress.stage(context, EARLY_PROGRESS);
             if (triage.decidesWithin(indexing.stepsBefore, early.corpus, early.scheduler, early.engine)) {
@@ -221,34 +225,36 @@ public final class KernelSearch {
                             "with the base's index, after " + Phrases.count(indexing.stepsBefore, "step")
                                     + " without it, which are not counted");
         }
-        Index index = loadOrBuildIndex(tree, indexing.budget, inputs);
+        Index index = new IndexCache(run).loadOrBuild(tree, indexing.budget, counterexamples);
         if (index != null) {
             index.failures().forEach(triage::failsOnBase);
         }
-        return planCheck(tree, index, inputs, starts, dice);
+        return planCheck(tree, index, counterexamples, starts, dice);
     }
 
     /** Prepares a search of {@code check}, with or without the index. */
     private Search planCheck(
-            @Nullable Tree tree, @Nullable Index index, List<KernelInput> inputs, List<StartState> starts, Dice dice) {
+            @Nullable Tree tree, @Nullable Index index, List<KernelInput> counterexamples, List<StartState> starts, Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
         // The index knows which counterexamples take no path of their own through the changed functions.
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
-                ? index.redundant(names(inputs), this::isChanged)
+                ? index.redundant(names(counterexamples), this::isChanged)
                 : Set.of();
         List<String> changedFiles = tree == null ? List.of() : tree.kernels.changedFiles();
-        // Without an index, only the specification knows which calls reach a function.
-        Set<String> functions =
-                tree != null && index == null && chosen.contains(Strategy.REPLAY) ? tree.sourceFunctions : Set.of();
+
+        // Without an index, the best guess is the counterexamples whose last step models a changed function. They get
+        // a share of their own, which comes first.
+        boolean prefersRelated = index == null && chosen.contains(Strategy.REPLAY);
+        Set<String> functions = tree != null && prefersRelated ? tree.sourceFunctions : Set.of();
         List<KernelInput> related =
-                inputs.stream().filter(input -> input.endsIn(functions)).toList();
+                counterexamples.stream().filter(input -> input.endsIn(functions)).toList();
         List<KernelInput> others =
-                inputs.stream().filter(input -> !input.endsIn(functions)).toList();
+                counterexamples.stream().filter(input -> !input.endsIn(functions)).toList();
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), others, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
         if (tree != null && !tree.firstTransitions.isEmpty()) {
-            shares.add(plan.forGiven(seedTransitions(tree, null)));
+            shares.add(plan.forGiven(seedTransitions(tree, /* index= */ null)));
         }
         if (!related.isEmpty()) {
             shares.add(0, plan.forRelated(related));
@@ -351,14 +357,14 @@ public final class KernelSearch {
                             Phrases.count(journal.reused(), "step") + " were saved for these kernels and this seed");
         }
 
-        corpus.entries().stream()
-                .filter(entry -> entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK)
-                .forEach(entry -> run.samples().add(entry.transition().program()));
+        keepSamples(corpus);
         run.summary().detail(Topic.SEARCHED, "seed " + seed);
         target.search().rerun().forEach(line -> run.summary().detail(Topic.RERUN, line));
 
         run.summary().addReplayed(corpus.total().replayed());
         run.summary().reportMissingFeatures(run.features());
+
+        // There is a comparison only if neither a failure nor an interrupt has ended the search.
         List<SearchReport.ReportedChange> changes = List.of();
         if (comparison != null && corpus.kernels().hasBase()) {
             changes = new ChangeResults(run, policy).add(comparison.changes(), corpus);
@@ -367,54 +373,21 @@ public final class KernelSearch {
         if (comparison != null && triage.allKnown()) {
             run.summary().add(SearchExtent.of(corpus, rows));
         }
-        new SearchReport(corpus, rows, search.starts, depth, comparison, triage.allKnown(), triage.ofBase())
+        new SearchReport(corpus, rows, search.starts, depth, comparison, triage.allKnown(), triage.baseFailures())
                 .addTo(run.summary(), changes);
-        run.findFixed(triage.ofBase());
+        run.findFixed(triage.baseFailures());
     }
 
-    /** Reads the base's index from the cache, or builds it. Returns null if there is no base. */
-    private @Nullable Index loadOrBuildIndex(Tree tree, SearchBudget budget, List<KernelInput> inputs) {
-        Runner base = run.base();
-        VmConfig vm = target.base();
-        if (base == null || vm == null) {
-            return null;
-        }
-        Capabilities features = tree.features.apply(run.features());
-        Campaign baseCampaign = new Campaign(vm.withChangedCode(new BitSet()), null, features, Patch.NONE);
-        Store store = new Store(tree.kernels.first().directory(), baseCampaign, run.summary()::reportFileError);
-        String name = "index-"
-                + Digest.of(
-                        budget.toString(),
-                        inputs.stream().map(KernelInput::text).collect(Collectors.joining()));
-        Index index = store.read(name, Index.class);
-        if (index == null) {
-            index = buildIndex(baseCampaign, base.functions(), inputs, budget);
-            if (!context.stop().requested()) {
-                store.write(name, index);
+    /** Keeps a few programs for each path through the patch. They later measure the deleted lines on the base. */
+    private void keepSamples(Corpus corpus) {
+        for (Corpus.Entry entry : corpus.entries()) {
+            if (entry.transition().ranPatch() && entry.rank() <= MAX_SAMPLE_RANK) {
+                run.samples().add(entry.transition().program());
             }
         }
-        return index;
     }
 
-    /** Searches the base with the default seed, so that one index serves every {@code --seed}. */
-    private Index buildIndex(
-            Campaign baseCampaign, List<KernelFunction> functions, List<KernelInput> inputs, SearchBudget budget) {
-        // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
-        try (VmPool vms = new VmPool(baseCampaign.vm())) {
-            IndexBuilder builder = new IndexBuilder(functions, context.progress(), context.stop());
-            Corpus baseCorpus = new Corpus(new Kernels(baseCampaign.kernel(), Patch.NONE, vms, null), /* indexing= */ true);
-            Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
-            List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
-            run.releaseVms();
-            OverallProgress.stage(context, INDEX_PROGRESS);
-            SearchPlan plan = new SearchPlan(baseCorpus, starts, List.of(), inputs, dice);
-            Engine engine = target.search().engine(baseCampaign, baseCorpus.kernels(), context);
-            new Scheduler(baseCorpus, plan.forIndex()).run(engine, budget, builder);
-            return builder.build(names(inputs));
-        }
-    }
-
-    private static List<String> names(List<KernelInput> inputs) {
-        return inputs.stream().map(KernelInput::name).toList();
+    private static List<String> names(List<KernelInput> counterexamples) {
+        return counterexamples.stream().map(KernelInput::name).toList();
     }
 }

@@ -83,7 +83,7 @@ public record KernelTarget(
     @Override
     public RunResult shrink(Path file, RunContext context) {
         KernelInput.Calls calls = KernelInputs.readCalls(file);
-        return run(context, run -> new KernelReplay(run).shrink(calls, file), KernelReplay.SHRUNK)
+        return run(context, run -> new KernelShrink(run).shrink(calls, file), KernelShrink.SHRUNK)
                 .listed();
     }
 

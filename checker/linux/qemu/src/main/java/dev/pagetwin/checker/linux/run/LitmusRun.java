@@ -130,7 +130,7 @@ final class LitmusRun {
             triage.report(completed);
         }
         annotateNewBug(earlierResults);
-        run.findFixed(triage.ofBase());
+        run.findFixed(triage.baseFailures());
     }
 
     /**

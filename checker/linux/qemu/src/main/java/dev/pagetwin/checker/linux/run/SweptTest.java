@@ -68,6 +68,7 @@ record SweptTest(
         TestResult detailed = verdict.withDetail(String.join("\n", detail(bug, skipped)));
         boolean attachesTable = summary.showsTables() && !triage.withholdsAny();
         summary.show(attachesTable ? detailed.withOutcomes(table.forReports()) : detailed);
+        // A new bug ends the runs early, so after one only the claims that have definitely failed are reported.
         for (TestResult claim : claims) {
             if (bug == null || claim.isNewFailure()) {
                 summary.add(claim);

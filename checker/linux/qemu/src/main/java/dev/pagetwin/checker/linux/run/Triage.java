@@ -223,14 +223,14 @@ final class Triage implements Scheduler.Listener {
     }
 
     /** Failures of the base that the kernel under test has not shown on the same program; one for each title. */
-    List<Finding> ofBase() {
+    List<Finding> baseFailures() {
         return List.copyOf(baseFailures.values());
     }
 
     /** Whether a failure of either kernel may be a security bug of a released one. */
     boolean withholdsAny() {
         return bugs.all().stream().anyMatch(bug -> run.failures().of(bug).withheld(bug.finding()))
-                || ofBase().stream().anyMatch(finding -> Redaction.withholds(finding));
+                || baseFailures().stream().anyMatch(finding -> Redaction.withholds(finding));
     }
 
     /** Whether every bug found so far is a known one. */

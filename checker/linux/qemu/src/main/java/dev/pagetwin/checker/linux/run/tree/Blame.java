@@ -3,6 +3,7 @@ package dev.pagetwin.checker.linux.run.tree;
 import dev.pagetwin.checker.linux.run.FailurePages;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.common.host.Directories;
+import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
@@ -117,6 +118,7 @@ final class Blame {
             return withChangedLine(test);
         }
         boolean firstOfItsTitle = bisectedTitles.add(finding.failure().title());
+        // A repeated failure is worth a bisection only if it has a file of its own, which needs a report.
         return firstOfItsTitle || test.counterexample() != null
                 ? explainProgram(test, finding, run, base)
                 : withChangedLine(test);
@@ -124,15 +126,8 @@ final class Blame {
 
     /** Collects the evidence on a failing test program, and registers it for bisection. */
     private TestResult explainProgram(TestResult test, Finding finding, KernelRun run, BaseKernel base) {
-        BuiltSeries kernels = session.kernels();
         Path file = test.counterexample();
         KernelCex cex = run.failures().cex(withSourceLines(finding), file == null ? Path.of(test.name()) : file);
-        ProgramBuilder builder = new ProgramBuilder(
-                kernels.target().setup(), null, Overlay.NONE, session.context().progress());
-        Reproducers reproducers = new Reproducers(
-                builder,
-                Directories.parent(base.vm().initramfs()),
-                session.context().stop());
         CoverageReport inLastProgram = changedCodeOf(finding::coverageOn, base);
         CoverageReport inEarlierPrograms = changedCodeOf(finding::earlierCoverageOn, base);
         // Some failures need earlier programs in the same boot. If the failing program runs no changed code, then
@@ -144,7 +139,7 @@ final class Blame {
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are gone when the patch is known.
-        Reproducers.Reproducer reproducer = file == null ? null : reproducers.of(cex, run.runner(), base.runner());
+        Reproducers.Reproducer reproducer = file == null ? null : makeReproducer(cex, run, base);
         Hint hint = new Hint(
                 ran.suspect().patchesThatRan(session.series()),
                 blamesEarlier ? "in an earlier program" : "in this program");
@@ -204,5 +199,13 @@ final class Blame {
         String raceStacks = session.kernels().stacks().withLines(String.join("\n", failure.raceStacks()));
         Failure symbolized = failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
         return new Finding(finding.earlier(), finding.program(), symbolized);
+    }
+
+    /** Makes a C program that shows a failure, and tests it on both kernels. */
+    private Reproducers.Reproducer makeReproducer(KernelCex cex, KernelRun run, BaseKernel base) {
+        RunContext context = session.context();
+        ProgramBuilder builder = new ProgramBuilder(session.kernels().target().setup(), /* linux= */ null, Overlay.NONE, context.progress());
+        Path workDirectory = Directories.parent(base.vm().initramfs());
+        return new Reproducers(builder, workDirectory, context.stop()).of(cex, run.runner(), base.runner());
     }
 }

@@ -8,6 +8,7 @@ import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.run.KernelReplay;
 import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.KernelSearch;
+import dev.pagetwin.checker.linux.run.KernelShrink;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -129,8 +130,8 @@ final class LinuxRun {
     KernelReport shrink(KernelInput.Calls input, Path file) {
         VmConfig vm = session.vm(kernels.patched());
         BaseKernel base = hasSeries() ? BaseKernel.boot(session, readCoverage(), guests) : null;
-        session.run(vm, guests.runner(vm), base, run -> new KernelReplay(run).shrink(input, file));
-        return summary.report(summary.tests(), session.context(), KernelReplay.SHRUNK);
+        session.run(vm, guests.runner(vm), base, run -> new KernelShrink(run).shrink(input, file));
+        return summary.report(summary.tests(), session.context(), KernelShrink.SHRUNK);
     }
 
     private boolean hasSeries() {
