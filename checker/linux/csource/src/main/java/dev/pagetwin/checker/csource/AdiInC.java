@@ -35,14 +35,14 @@ import run.endive.runtime.Memory;
  * page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule {@code b % granules}.
  */
 final class AdiInC extends Adi {
-    /** The bytes that one tag covers, scaled down with the page from the hardware's 64. */
-    private static final int BLOCK = 8;
+    /** The bytes that one tag covers. The hardware has 64, but the model's pages are smaller too. */
+    private static final int BLOCK_BYTES = 8;
 
     /**
-     * The fewest blocks in a page. As on the hardware, the tags of a page must fill a block at least: otherwise the
-     * kernel rounds the size of a small tag buffer down to zero.
+     * The fewest blocks in a page. A byte holds two tags, so the tags of such a page take {@link #BLOCK_BYTES} bytes.
+     * With fewer, the kernel would round the size of a small tag buffer down to zero.
      */
-    private static final int MIN_BLOCKS = 2 * BLOCK;
+    private static final int MIN_BLOCKS = 2 * BLOCK_BYTES;
 
     /** The size in pages of the kernel's largest tag buffer. */
     private static final int BUFFER_PAGES = 8;
@@ -53,15 +53,19 @@ final class AdiInC extends Adi {
     /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
     private static final int SCRATCH = 1 << 16;
 
-    /** {@code ASI_MCD_REAL}: the tags, by physical address. */
+    /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
     private static final int TAG_ASI = 0x90;
 
     /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
     private static final long[] INITIAL_STATE = {0, 1};
 
+    /** The size of a descriptor in the sandbox. */
     private static final int DESCRIPTOR_BYTES = 16;
 
-    /** The fields of a descriptor, as the C export "look" numbers them. */
+    /**
+     * The fields of a descriptor, as the C export "look" numbers them: how many pages have tags saved in its buffer,
+     * and the first and last virtual page that it covers.
+     */
     private static final int FIELD_USERS = 0;
 
     private static final int FIELD_FIRST_PAGE = 1;
@@ -83,8 +87,11 @@ final class AdiInC extends Adi {
     /** The tags that were last restored to the page {@link #SCRATCH}, two granules to a byte. */
     private byte[] scratchTags = new byte[0];
 
-    /** The tag of each block of the pages that the running hook has written to, by PFN. */
-    private final Map<Integer, byte[]> written = new HashMap<>();
+    /**
+     * The tag of each block of the pages that the running hook has written to, by PFN. The C code writes one block at a
+     * time, so the model gets these tags only when the hook ends.
+     */
+    private final Map<Integer, byte[]> pendingBlockTags = new HashMap<>();
 
     @SuppressWarnings("nullness:method.invocation") // the texts of locks are read only in a hook
     AdiInC(SourceCompiler compiler) {
@@ -108,7 +115,7 @@ final class AdiInC extends Adi {
 
     /** Compiler defines for the given number of granules per page. */
     static List<String> defines(int granules) {
-        return List.of("-DPAGE_SHIFT=" + pageShift(granules), "-DPT_ADI_BLOCK=" + BLOCK);
+        return List.of("-DPAGE_SHIFT=" + pageShift(granules), "-DPT_ADI_BLOCK=" + BLOCK_BYTES);
     }
 
     /**
@@ -116,7 +123,8 @@ final class AdiInC extends Adi {
      * {@link #MIN_BLOCKS}.
      */
     private static int pageShift(int granules) {
-        return Integer.SIZE - Integer.numberOfLeadingZeros(BLOCK * Math.max(MIN_BLOCKS, granules) - 1);
+        int leastBytes = BLOCK_BYTES * Math.max(MIN_BLOCKS, granules);
+        return Integer.SIZE - Integer.numberOfLeadingZeros(leastBytes - 1); // log2, rounded up
     }
 
     /** Room in each mm for a page of descriptors, and for a tag buffer per virtual page. */
@@ -152,7 +160,7 @@ final class AdiInC extends Adi {
     }
 
     private Heap heap() {
-        sandbox();
+        sandbox(); // creates the sandbox and its heap, if this is their first use
         if (heap == null) {
             throw new IllegalStateException("the sandbox has not started");
         }
@@ -165,36 +173,19 @@ final class AdiInC extends Adi {
      */
     private Map<String, WasmInstance.ImportHandler> importHandlers() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
-        handlers.put("alloc", args -> {
-            if (!saving && !inspecting) {
-                compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
-            }
-            if (saving && !env().allocTagBuffer()) {
-                return 0;
-            }
-            int address = heap().alloc((int) args[0]);
-            if (address == 0) {
-                throw new Unsupported("out of memory: the C code holds more than " + heapBytes() + " bytes");
-            }
-            return address;
-        });
+        handlers.put("alloc", args -> alloc((int) args[0]));
         handlers.put("free", args -> {
             locks.freed((int) args[0], heap().free((int) args[0]));
             return 0;
         });
         handlers.put("lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], /* counts= */ !inspecting));
         handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
-        handlers.put("done", args -> {
-            locks.requireNoneHeld();
-            written.forEach(this::writeBack);
-            if (!inspecting) {
-                state = locks.save(heap().save());
-            }
-            return 0;
-        });
+        handlers.put("done", args -> endHook());
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
             throw new Trap("NULL pointer dereference");
         });
+
+        // SPARC's barrier, its load ldxa(address, asi), and its store stxa(value, address, asi).
         handlers.put("pt_asm_membar", args -> 0);
         handlers.put("pt_asm_ldxa", args -> {
             requireTagAsi(args[1]);
@@ -202,10 +193,35 @@ final class AdiInC extends Adi {
         });
         handlers.put("pt_asm_stxa", args -> {
             requireTagAsi(args[2]);
-            setTag((int) args[1], (int) args[0]);
+            setTag(/* address= */ (int) args[1], /* tag= */ (int) args[0]);
             return 0;
         });
         return handlers;
+    }
+
+    /** Allocates from the C heap. Returns the address, or 0 (NULL) for an injected failure. */
+    private long alloc(int bytes) {
+        if (!saving && !inspecting) {
+            compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
+        }
+        if (saving && !env().allocTagBuffer()) {
+            return 0;
+        }
+        int address = heap().alloc(bytes);
+        if (address == 0) {
+            throw new Unsupported("out of memory: the C code holds more than " + heapBytes() + " bytes");
+        }
+        return address;
+    }
+
+    /** Checks that no lock is held, hands the written tags to the model, and takes a snapshot of the C state. */
+    private long endHook() {
+        locks.requireNoneHeld();
+        pendingBlockTags.forEach(this::writeBack);
+        if (!inspecting) {
+            state = locks.save(heap().save());
+        }
+        return 0;
     }
 
     private static void requireTagAsi(long asi) {
@@ -216,7 +232,7 @@ final class AdiInC extends Adi {
 
     /** Returns the tag at a physical address, including what the running hook has written so far. */
     private long tag(int address) {
-        byte[] blocks = written.get(pfnOf(address));
+        byte[] blocks = pendingBlockTags.get(pfnOf(address));
         return blocks != null ? blocks[blockOf(address)] : tagInModel(pfnOf(address), blockOf(address));
     }
 
@@ -226,12 +242,7 @@ final class AdiInC extends Adi {
         }
         int granule = block % env().geometry().granules();
         env().readTags(Ids.pfn(pfn), packedTags);
-            return (byte) tagOfGranule(packedTags, granule);
-    }
-
-    /** Reads one 4-bit tag from an array with two tags in each byte. The even granule is in the low half. */
-    private static int tagOfGranule(byte[] tags, int granule) {
-        return (tags[granule / 2] >> (4 * (granule % 2))) & 0xf;
+        return (byte) PackedTags.get(packedTags, granule);
     }
 
     private int pfnOf(int address) {
@@ -240,22 +251,23 @@ final class AdiInC extends Adi {
 
     private int blockOf(int address) {
         int pageMask = (1 << pageShift(env().geometry().granules())) - 1;
-        return (address & pageMask) / BLOCK;
+        return (address & pageMask) / BLOCK_BYTES;
     }
 
-    private void setTag(int address, int version) {
-        written.computeIfAbsent(pfnOf(address), this::blocksOf)[blockOf(address)] = (byte) (version & 0xf);
+    private void setTag(int address, int tag) {
+        byte[] blocks = pendingBlockTags.computeIfAbsent(pfnOf(address), this::blocksOf);
+        blocks[blockOf(address)] = (byte) (tag & 0xf);
     }
 
     /** Returns the tag of each block of a page, as the model has them now. */
     private byte[] blocksOf(int pfn) {
         int granules = env().geometry().granules();
-        byte[] blocks = new byte[(1 << pageShift(granules)) / BLOCK];
+        byte[] blocks = new byte[(1 << pageShift(granules)) / BLOCK_BYTES];
         if (pfn != SCRATCH) {
             env().readTags(Ids.pfn(pfn), packedTags);
             for (int block = 0; block < blocks.length; block++) {
                 int granule = block % granules;
-                blocks[block] = (byte) tagOfGranule(packedTags, granule);
+                blocks[block] = (byte) PackedTags.get(packedTags, granule);
             }
         }
         return blocks;
@@ -267,7 +279,7 @@ final class AdiInC extends Adi {
         byte[] page = pfn == SCRATCH ? scratchTags : packedTags;
         Arrays.fill(page, (byte) 0);
         for (int granule = 0; granule < granules; granule++) {
-            page[granule / 2] |= (byte) (blocks[granule] << (4 * (granule % 2)));
+            PackedTags.put(page, granule, blocks[granule]);
         }
         if (pfn == SCRATCH) {
             return;
@@ -281,7 +293,7 @@ final class AdiInC extends Adi {
     }
 
     private long call(String export, long... arguments) {
-        written.clear();
+        pendingBlockTags.clear();
         return sandbox().export(export).call(arguments);
     }
 
@@ -337,7 +349,7 @@ final class AdiInC extends Adi {
         heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
         inspecting = false;
         for (int i = 0; i < out.length; i++) {
-            out[i] = (byte) tagOfGranule(scratchTags, i);
+            out[i] = (byte) PackedTags.get(scratchTags, i);
         }
         return true;
     }
@@ -354,6 +366,7 @@ final class AdiInC extends Adi {
         return false;
     }
 
+    /** Reads one field, such as {@link #FIELD_USERS}, of one of an mm's descriptors. */
     private long readDescriptor(int mm, int descriptor, int field) {
         return call("look", mm, descriptor, field);
     }
@@ -408,7 +421,7 @@ final class AdiInC extends Adi {
 
     @Override
     public long[] save() {
-        sandbox();
+        sandbox(); // creates the sandbox and its heap, if this is their first use
         return state;
     }
 

@@ -25,14 +25,14 @@ final class PagesInC extends MteSwapTags {
 
     @Override
     public void copyHighpage(@PfnNo int to, @PfnNo int from) {
-        if (!calls().copied(to, from)) {
+        if (!calls().tryCopyHighpage(to, from)) {
             super.copyHighpage(to, from);
         }
     }
 
     @Override
     public void setPte(int mm, @VpnNo int va, long newPte) {
-        if (!calls().synced(mm, va, newPte)) {
+        if (!calls().trySyncTags(mm, va, newPte)) {
             super.setPte(mm, va, newPte);
         }
     }

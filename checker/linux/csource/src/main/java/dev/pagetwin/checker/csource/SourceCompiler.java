@@ -31,6 +31,10 @@ import run.endive.wasm.types.MemoryLimits;
  * Compiles the kernel files of one {@link Shim} to a WebAssembly module, and creates sandboxes that run it. Nothing is
  * written to the kernel tree.
  *
+ * <p>A <em>shim</em> stands in for the rest of the kernel. It consists of a header of <em>stubs</em>, which replaces
+ * the kernel's headers, and of C wrappers through which Java calls the <em>entry points</em> of the user's files. A
+ * <em>probe</em> is inserted code that records that a block or a line has run. The build has four steps:
+ *
  * <ol>
  *   <li>The constructor fills an {@link IncludeDirectory} with the shim's files, the few real kernel headers that it
  *       needs, and the user's own headers.
@@ -57,11 +61,14 @@ final class SourceCompiler {
             "-fno-caret-diagnostics",
             "-Wno-everything");
 
-    /** Catches shifts that overflow wasm32's 32-bit long, and NULL dereferences. */
+    /** The compiler options that catch shifts which overflow wasm32's 32-bit long, and NULL dereferences. */
     private static final List<String> CHECKS =
             List.of("-Werror=shift-count-overflow", "-fsanitize=null", "-fno-sanitize-recover=null");
 
-    /** The symbols that {@link WasmInstance} reads: the state of the line probes, and the bounds of the globals. */
+    /**
+     * The linker options that export the symbols which {@link WasmInstance} reads: the state of the line probes, and
+     * the bounds of the globals.
+     */
     private static final List<String> EXPORTS = List.of(
             "--export=pt_steps",
             "--export=pt_line",
@@ -69,6 +76,7 @@ final class SourceCompiler {
             "--export=__data_end",
             "--export=__global_base");
 
+    /** The linker's two errors that name a symbol. */
     private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
@@ -97,6 +105,7 @@ final class SourceCompiler {
     /** The error from compiling a whole file, if only some of its functions were kept. */
     private @Nullable SourceException wholeFileError;
 
+    /** Whether one of the user's files or headers has a trylock. */
     private boolean triesLocks;
 
     /** The line probes of the last compilation. Their numbers are the same for all modules. */
@@ -155,7 +164,7 @@ final class SourceCompiler {
         }
         for (Path include : includes) {
             triesLocks |= CFile.textOf(include).contains("_trylock");
-            coverage.builtWith("the names from " + include.getFileName() + " are yours, not the kernel's");
+            coverage.addBuildNote("the names from " + include.getFileName() + " are yours, not the kernel's");
         }
         headers.addAll(includeDirectory.writeUserIncludes(includes, headers));
     }
@@ -177,9 +186,9 @@ final class SourceCompiler {
     }
 
     /**
-     * The module for these defines, compiled on demand. {@link #make} must already have succeeded with similar ones.
+     * The module for these defines, compiled on demand. {@link #build} must already have succeeded with similar ones.
      */
-    WasmModule code(List<String> defines) {
+    WasmModule module(List<String> defines) {
         return modules.computeIfAbsent(defines, key -> {
             try {
                 return compileModule(key);
@@ -206,30 +215,32 @@ final class SourceCompiler {
             coverage.hit((int) arguments[0]);
             return 1;
         });
-        WasmInstance sandbox = new WasmInstance(code(defines), pages, handlers, memory);
+        WasmInstance sandbox = new WasmInstance(module(defines), pages, handlers, memory);
         created[0] = sandbox;
         sandbox.trace(lineTraceOfThread.get());
         return sandbox;
     }
 
     /** Makes this thread's new sandboxes record executed lines; null turns that off. */
-    void trace(@Nullable BitSet to) {
-        if (to == null) {
+    void trace(@Nullable BitSet executedLines) {
+        if (executedLines == null) {
             lineTraceOfThread.remove();
         } else {
-            lineTraceOfThread.set(to);
+            lineTraceOfThread.set(executedLines);
         }
     }
 
     /** The location and source text for a line probe number. */
-    String line(int number) {
-        String place = lineProbes.place(number);
+    String describeLine(int number) {
+        String place = lineProbes.place(number); // such as mteswap.c:57
         int colon = place.lastIndexOf(':');
-        return cFiles.stream()
-                .filter(file -> place.startsWith(file.getFileName() + ":"))
-                .findFirst()
-                .map(file -> place + "  " + parsed(file).line(Integer.parseInt(place.substring(colon + 1))))
-                .orElse(place);
+        for (Path file : cFiles) {
+            if (place.startsWith(file.getFileName() + ":")) {
+                int lineNumber = Integer.parseInt(place.substring(colon + 1));
+                return place + "  " + parsed(file).line(lineNumber);
+            }
+        }
+        return place;
     }
 
     /**
@@ -237,10 +248,11 @@ final class SourceCompiler {
      *
      * @param defines such as {@code -DMTE_PAGE_TAG_STORAGE=128}
      */
-    void make(List<String> defines) throws SourceException, IOException {
+    void build(List<String> defines) throws SourceException, IOException {
         modules.put(defines, compileModule(defines));
     }
 
+    /** Compiles the user's files, then the shim's files and the code behind the probes, and links them. */
     private synchronized WasmModule compileModule(List<String> defines) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
         options.addAll(shim.options());
@@ -248,7 +260,7 @@ final class SourceCompiler {
         options.add("-I" + directory);
         lineProbes = new LineProbes();
         List<Path> objects = new ArrayList<>();
-        SourceException stubLimit = null;
+        SourceException stubGap = null;
         for (Path file : cFiles) {
             Path object = directory.resolve(objects.size() + ".o");
             try {
@@ -257,12 +269,12 @@ final class SourceCompiler {
                 if (!e.isLimit()) {
                     throw e;
                 }
-                stubLimit = e;
+                stubGap = e; // the stubs lack something: go on, to list what all the files miss
             }
             objects.add(object);
         }
-        if (stubLimit != null) {
-            throw listMissingNames(stubLimit, options);
+        if (stubGap != null) {
+            throw listMissingNames(stubGap, options);
         }
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.counter(coverage.size()));
         options.addAll(Shim.defines(functions()));
@@ -276,6 +288,7 @@ final class SourceCompiler {
         return link(objects);
     }
 
+    /** Links the objects. Fails with all the names that neither they nor Java define. */
     private WasmModule link(List<Path> objects) throws SourceException, IOException {
         Path module = directory.resolve("code.wasm");
         List<String> options = new ArrayList<>(EXPORTS);
@@ -283,7 +296,7 @@ final class SourceCompiler {
         for (String name : EntryPoints.unknownSignatures(functions()).keySet()) {
             options.add("--export-if-defined=" + name);
         }
-        MissingNames missing = unknownSignatures();
+        MissingNames missing = problemsWithSignatures();
         try {
             clang.link(objects, options, module);
         } catch (SourceException failure) {
@@ -318,13 +331,14 @@ final class SourceCompiler {
         }
     }
 
-    /** Starts a list of problems with the entry points whose parameters pagetwin cannot supply. */
-    private MissingNames unknownSignatures() {
+    /** Returns a new list of problems, which so far has the entry points whose parameters pagetwin cannot supply. */
+    private MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
         EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(locationOf(name) + line));
         return missing;
     }
 
+    /** Adds the undefined symbols and mismatched signatures in the linker's output to {@code missing}. */
     private void addLinkerErrors(SourceException failure, MissingNames missing) {
         for (String line : failure.lines()) {
             Matcher undefined = UNDEFINED.matcher(line);
@@ -361,7 +375,7 @@ final class SourceCompiler {
             defined.addAll(file.definedNames());
             declared.addAll(file.declaredNames());
         }
-        MissingNames missing = unknownSignatures();
+        MissingNames missing = problemsWithSignatures();
         for (Path file : cFiles) {
             String text = compiledTexts.getOrDefault(file, "");
             Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
@@ -384,6 +398,7 @@ final class SourceCompiler {
         return missing.isEmpty() ? first : missing.refusal();
     }
 
+    /** The compiler's arguments for one of the user's files. */
     private static List<String> argumentsFor(Path file, List<String> options) {
         List<String> arguments = new ArrayList<>(options);
         arguments.addAll(CHECKS);
@@ -398,37 +413,51 @@ final class SourceCompiler {
         while (redirectMissingHeaders(file, options)) {
             // A header may include further missing headers.
         }
-        if (modules.isEmpty() && !coverage.definitions().isEmpty()) {
+        boolean isFirstBuild = modules.isEmpty();
+        boolean patchChangesDefinitions = !coverage.definitions().isEmpty();
+        if (isFirstBuild && patchChangesDefinitions) {
             coverage.definitions().preprocessed(clang.preprocess(file, arguments, directory));
         }
         try {
             compileText(file, source, arguments, object);
         } catch (SourceException failure) {
-            SourceException e = StubLimits.classify(failure, file.toString(), source, includeDirectory.stubHeaderText());
-            Set<String> called = calledFromOutside(file);
-            if (called.isEmpty()) {
-                throw e;
-            }
-            wholeFileError = e;
-            try {
-                compileText(file, parsed(file).only(called), arguments, object);
-            } catch (SourceException excerptFailure) {
-                throw e.isLimit() ? StubLimits.classify(excerptFailure, file.toString(), source, includeDirectory.stubHeaderText()) : e;
-            }
-            coverage.builtWith(file.getFileName() + " does not compile as a whole, so only its hooks were built");
+            compileExcerpt(file, source, arguments, object, failure);
         }
+    }
+
+    /** Compiles only the functions that are called from outside, after the whole file has failed to compile. */
+    private void compileExcerpt(Path file, String source, List<String> arguments, Path object, SourceException failure)
+            throws SourceException, IOException {
+        SourceException error = classify(failure, file, source);
+        Set<String> called = calledFromOutside(file);
+        if (called.isEmpty()) {
+            throw error;
+        }
+        wholeFileError = error;
+        try {
+            compileText(file, parsed(file).only(called), arguments, object);
+        } catch (SourceException excerptFailure) {
+            // A mistake of the user is reported as it is. A gap in the stubs matters only if the excerpt has it.
+            throw error.isLimit() ? classify(excerptFailure, file, source) : error;
+        }
+        coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
+    }
+
+    /** Marks a compiler error as a limit of pagetwin, if a gap in the stubs has caused it. */
+    private SourceException classify(SourceException failure, Path file, String source) throws IOException {
+        return StubLimits.classify(failure, file.toString(), source, includeDirectory.stubHeaderText());
     }
 
     /** The functions of a file that the export wrappers, the headers or the other files may call. */
     private Set<String> calledFromOutside(Path file) {
-        Set<String> outside = new HashSet<>(shim.roles());
-        headers.forEach(header -> outside.addAll(header.wordsOfCode()));
+        Set<String> namesUsedOutside = new HashSet<>(shim.roles());
+        headers.forEach(header -> namesUsedOutside.addAll(header.wordsOfCode()));
         cFiles.stream()
                 .filter(other -> !other.equals(file))
-                .forEach(other -> outside.addAll(parsed(other).wordsOfCode()));
+                .forEach(other -> namesUsedOutside.addAll(parsed(other).wordsOfCode()));
         Map<String, String> allFunctions = functions();
         Set<String> called = new HashSet<>(parsed(file).functions().keySet());
-        called.removeIf(name -> !outside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
+        called.removeIf(name -> !namesUsedOutside.contains(name) && !EntryPoints.isCalled(name, allFunctions));
         return called;
     }
 
@@ -442,11 +471,11 @@ final class SourceCompiler {
             return;
         }
         // SPARC's inline assembly is replaced with calls in the LLVM IR.
-        Path text = directory.resolve("text.ll");
-        clang.translate(probed, options, text);
-        Files.writeString(text, AsmCalls.of(CFile.textOf(text)));
+        Path ir = directory.resolve("text.ll");
+        clang.translate(probed, options, ir);
+        Files.writeString(ir, AsmCalls.of(CFile.textOf(ir)));
         clang.compile(
-                text, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lineProbes, object);
+                ir, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lineProbes, object);
     }
 
     private CFile parsed(Path file) {
@@ -469,21 +498,23 @@ final class SourceCompiler {
     /** Reports each function that the module imports but Java does not implement. */
     private void addUnknownImports(WasmModule code, MissingNames missing) throws SourceException {
         for (String name : code.calls()) {
-            if (!shim.known().contains(name) && !name.equals(COVERAGE_IMPORT)) {
-                SourceException compileError = wholeFileError;
-                if (compileError != null && functions().containsKey(name)) {
-                    throw compileError;
-                }
-                String hook = EntryPoints.FALLBACKS.get(name);
-                if (hook != null && locationOf(name).isEmpty()) {
-                    throw new SourceException(cFiles.get(0) + ": a tag store must define " + hook + " or " + name);
-                }
-                if (name.startsWith(AsmCalls.PREFIX)) {
-                    missing.addOther(cFiles.get(0) + ": has assembly that is not modelled: "
-                            + name.substring(AsmCalls.PREFIX.length()));
-                } else {
-                    missing.add(name, locationOf(name), "calls");
-                }
+            if (shim.known().contains(name) || name.equals(COVERAGE_IMPORT)) {
+                continue;
+            }
+            SourceException compileError = wholeFileError;
+            if (compileError != null && functions().containsKey(name)) {
+                throw compileError; // the user has defined the function, but it was left out of the excerpt
+            }
+            // If the user's files never mention a fallback, the shim calls it because they lack the preferred hook.
+            String hook = EntryPoints.FALLBACKS.get(name);
+            if (hook != null && locationOf(name).isEmpty()) {
+                throw new SourceException(cFiles.get(0) + ": a tag store must define " + hook + " or " + name);
+            }
+            if (name.startsWith(AsmCalls.PREFIX)) {
+                missing.addOther(cFiles.get(0) + ": has assembly that is not modelled: "
+                        + name.substring(AsmCalls.PREFIX.length()));
+            } else {
+                missing.add(name, locationOf(name), "calls");
             }
         }
     }

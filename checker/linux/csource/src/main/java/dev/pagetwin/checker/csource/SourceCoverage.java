@@ -50,7 +50,7 @@ final class SourceCoverage {
      * @param listed whether reports mention the function. An unchanged function of a header is not listed: it has
      *     probes only to show whether a changed definition is used
      * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
-     * @param count the parameter that counts pages or PTEs, if the function is exported and has one
+     * @param countParameter the parameter that counts pages or PTEs, if the function is exported and has one
      */
     private record ProbedFunction(
             int id,
@@ -60,7 +60,7 @@ final class SourceCoverage {
             boolean listed,
             List<BasicBlock> blocks,
             BitSet changedBlocks,
-            @Nullable String count) {
+            @Nullable String countParameter) {
         /** The number of the probe that fires for a batch. It follows the numbers of the blocks. */
         int batchId() {
             return id + blocks.size();
@@ -68,12 +68,19 @@ final class SourceCoverage {
 
         /** Whether a changed block mentions the count. If so, the patch is tested only once a batch has run. */
         boolean changesUseOfCount() {
-            String parameter = count;
+            String parameter = countParameter;
             return parameter != null
                     && changedBlocks.stream()
                             .anyMatch(block -> blocks.get(block).words().contains(parameter));
         }
 
+        /** Whether a function from another parse of the file is this one: it has the same name on the same line. */
+        boolean isSameAs(SourceFunction other) {
+            return function.signature().last() == other.signature().last()
+                    && function.name().equals(other.name());
+        }
+
+        /** Such as {@code mte_save_tags (mteswap.c:24)}. */
         String label() {
             return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
@@ -93,6 +100,7 @@ final class SourceCoverage {
     private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
+    /** The function that the model runs as another CPU would, while a PTE changes. The notes say if it ran. */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
     private static final String NO_BATCH = "never called with a count above 1: ";
@@ -103,14 +111,18 @@ final class SourceCoverage {
     private final Map<Path, List<ProbedFunction>> functionsByFile = new LinkedHashMap<>();
     /** The numbers of the probes that have fired. */
     private final Set<Integer> probesHit = ConcurrentHashMap.newKeySet();
+    /** The macros, constants and variables that the patch changes. */
     private final ChangedDefinitions definitions;
+    /** The kinds of work that the harness has done in place of the C code. */
     private final Set<Substitution> substitutions = ConcurrentHashMap.newKeySet();
 
     /** What was compiled differently from the user's files. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
 
+    /** The probes that have fired in at least one run that passed. */
     private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
 
+    /** The probes that have fired in the run that this thread is making. */
     @SuppressWarnings("nullness:type.argument") // it has an initial value
     private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
 
@@ -124,15 +136,15 @@ final class SourceCoverage {
         return definitions;
     }
 
-    /** Records that the harness has acted for the C code; any thread may. */
+    /** Records that the harness has acted for the C code. Thread-safe. */
     void substituted(Substitution substitution) {
         if (!substitutions.contains(substitution)) {
             substitutions.add(substitution);
         }
     }
 
-    /** Records that something else than the user's whole files was compiled. */
-    void builtWith(String note) {
+    /** Records a way in which the build differs from compiling the user's files as they are. */
+    void addBuildNote(String note) {
         buildNotes.add(note);
     }
 
@@ -155,6 +167,7 @@ final class SourceCoverage {
                 .flatMap(change -> change.functions().stream())
                 .map(SourceFunction::first)
                 .toList();
+        // The words of each block before the patch. A block is removed from this list once it has been matched.
         List<List<String>> oldBlocks = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.oldBlocks().stream())
@@ -184,6 +197,7 @@ final class SourceCoverage {
         functionsByFile.putIfAbsent(file, added);
     }
 
+    /** The name of the parameter that counts pages or PTEs. Null if there is none, or the function is static. */
     private static @Nullable String countParameterOf(SourceFunction function) {
         // Drops the parameter lists of function pointers, whose counts are not this function's.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
@@ -198,7 +212,8 @@ final class SourceCoverage {
     private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
         for (int i = 0; i < probed.blocks().size(); i++) {
             BasicBlock block = probed.blocks().get(i);
-            probed.changedBlocks().set(i, !oldBlocks.remove(block.words()) && !block.followsAssertion());
+            boolean existedBefore = oldBlocks.remove(block.words());
+            probed.changedBlocks().set(i, !existedBefore && !block.followsAssertion());
         }
     }
 
@@ -210,8 +225,11 @@ final class SourceCoverage {
         List<List<String>> present =
                 probed.blocks().stream().map(BasicBlock::words).toList();
         for (SourceFunction function : before.functions()) {
-            List<BasicBlock> old =
-                    function.name().equals(probed.function().name()) ? BasicBlock.of(function) : List.of();
+            if (!function.name().equals(probed.function().name())) {
+                continue;
+            }
+            List<BasicBlock> old = BasicBlock.of(function);
+            // Block 0 is the function's entry, to which no block leads.
             for (int index = 1; index < old.size(); index++) {
                 BasicBlock block = old.get(index);
                 if (block.guard().isEmpty() && !present.contains(block.words())) {
@@ -242,8 +260,7 @@ final class SourceCoverage {
         StringBuilder out = new StringBuilder(text);
         for (SourceFunction function : parseFunctions(file, text)) {
             for (ProbedFunction probed : functionsByFile.getOrDefault(file, List.of())) {
-                if (probed.function().signature().last() == function.signature().last()
-                        && probed.function().name().equals(function.name())) {
+                if (probed.isSameAs(function)) {
                     int id = probed.id();
                     for (BasicBlock block : BasicBlock.of(function)) {
                         int insertedSoFar = out.length() - text.length();
@@ -252,6 +269,7 @@ final class SourceCoverage {
                 }
             }
         }
+        // The #line directive makes the compiler report the user's file and line numbers.
         String name = file.toString().replace("\\", "\\\\").replace("\"", "\\\"");
         return "void pt_enter(unsigned);\n#line 1 \"" + name + "\"\n" + out;
     }
@@ -259,18 +277,18 @@ final class SourceCoverage {
     /** The C text of a block's probe. The entry of a function with a count also gets the probe for a batch. */
     private static String probeCall(ProbedFunction probed, int id) {
         String call = "pt_enter(" + id + ")";
-        return id == probed.id() && probed.count() != null
-                ? call + "; if (" + probed.count() + " > 1) pt_enter(" + probed.batchId() + ")"
+        return id == probed.id() && probed.countParameter() != null
+                ? call + "; if (" + probed.countParameter() + " > 1) pt_enter(" + probed.batchId() + ")"
                 : call;
     }
 
-    /** Records that a block has run; any thread may. */
+    /** Records that a block has run. Thread-safe. */
     void hit(int id) {
         probesHit.add(id);
         hitInThisRun.get().set(id);
     }
 
-    /** Ends the run of this thread. */
+    /** Ends the run of this thread. If it has passed, its probes survive {@link #keepOnlyPassingRuns}. */
     void runEnded(boolean passed) {
         if (passed) {
             hitInThisRun.get().stream().forEach(hitInPassingRuns::add);
@@ -278,12 +296,15 @@ final class SourceCoverage {
         hitInThisRun.remove();
     }
 
-    /** Forgets the blocks that ran only in failed runs. A failure of the base may have hidden what they did wrong. */
+    /**
+     * Forgets the blocks that ran only in failed runs. Used when runs fail without the patch too, since such a failure
+     * may hide a bug of the patch in those blocks.
+     */
     void keepOnlyPassingRuns() {
         probesHit.retainAll(hitInPassingRuns);
     }
 
-    /** Records that a function has asked whether the CPU has a feature; any thread may. */
+    /** Records that a function has asked whether the CPU has a feature. Thread-safe. */
     void askedForFeature(String function, String feature, boolean present) {
         featureTests
                 .computeIfAbsent(new FeatureTest(function, feature), unused -> ConcurrentHashMap.newKeySet())
@@ -308,7 +329,7 @@ final class SourceCoverage {
         List<String> notes = new ArrayList<>(listingOrNothing(
                 "ran as another CPU's lockless reader: ",
                 listedFunctions()
-                        .filter(probed -> probed.function().name().equals(LOCKLESS_READER) && probesHit.contains(probed.id()))
+                        .filter(probed -> probed.function().name().equals(LOCKLESS_READER) && wasCalled(probed))
                         .map(ProbedFunction::label)));
         featureTests.entrySet().stream()
                 .map(test -> test.getKey().describe(test.getValue()))
@@ -326,7 +347,7 @@ final class SourceCoverage {
 
     /** Returns a short form of {@link #notes} for the summary of a PASS, with only the first few names of each kind. */
     List<String> reservations() {
-        // The exported functions come first: a local one may have no other caller.
+        // The exported functions come first, since a static one may be uncalled only because they are.
         Stream<ProbedFunction> uncalled = uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
@@ -341,6 +362,7 @@ final class SourceCoverage {
         return parts;
     }
 
+    /** The calls that ran but have no effect in the model, such as barriers and cache flushes. */
     private Stream<String> inertCalls() {
         return InertCalls.among(wordsThatRan()).stream().distinct().sorted();
     }
@@ -354,7 +376,7 @@ final class SourceCoverage {
                     words.addAll(probed.blocks().get(i).words());
                 }
             }
-            if (probesHit.contains(probed.id())) {
+            if (wasCalled(probed)) {
                 probed.function().body().stream().filter(Unit::structural).forEach(unit -> words.addAll(unit.words()));
             }
         }
@@ -365,15 +387,17 @@ final class SourceCoverage {
         return functions.map(probed -> probed.function().name());
     }
 
+    /** Like {@link #listingOrNothing}, but shortens a long list to its first names. */
     private static List<String> firstFew(String title, Stream<String> names) {
         List<String> listed = names.toList();
         return listed.isEmpty() ? List.of() : List.of(title + Phrases.first(2, listed));
     }
 
+    /** The functions that take a count and were called, but never with a count above 1. */
     private Stream<ProbedFunction> functionsWithoutBatch() {
         return listedFunctions()
                 .filter(probed ->
-                        probed.count() != null && probesHit.contains(probed.id()) && !probesHit.contains(probed.batchId()));
+                        probed.countParameter() != null && wasCalled(probed) && !probesHit.contains(probed.batchId()));
     }
 
     /** Why the patch is not fully tested; empty if every block that it changes ran. */
@@ -391,9 +415,9 @@ final class SourceCoverage {
                         .filter(change -> !functionsByFile.containsKey(change.copy()))
                         .map(PatchedSources.Change::name)));
         Set<String> used = new HashSet<>(wordsThatRan());
-        // A macro with the name of a function only announces that function, so calling the function uses the macro.
+        // Linux announces an arch function with "#define f f", so calling the function counts as a use of that macro.
         listedFunctions()
-                .filter(probed -> probesHit.contains(probed.id()))
+                .filter(this::wasCalled)
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
         reasons.addAll(
                 listingOrNothing("changed by the patch but never used: ", definitions.unused(functionsByFile.keySet(), used).stream()));
@@ -407,21 +431,29 @@ final class SourceCoverage {
 
     /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */
     private Stream<String> linesNotRun(boolean onlyChanged) {
-        return listedFunctions()
-                .filter(probed -> probesHit.contains(probed.id()))
-                .flatMap(probed -> IntStream.range(1, probed.blocks().size())
-                        .filter(block -> !probesHit.contains(probed.id() + block))
-                        .filter(block -> !onlyChanged || probed.changedBlocks().get(block))
-                        .mapToObj(block -> probed.file().getFileName() + ":"
-                                + probed.blocks().get(block).lines()));
+        List<String> places = new ArrayList<>();
+        for (ProbedFunction probed : listedFunctions().filter(this::wasCalled).toList()) {
+            for (int block = 1; block < probed.blocks().size(); block++) {
+                boolean ran = probesHit.contains(probed.id() + block);
+                if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
+                    places.add(probed.file().getFileName() + ":" + probed.blocks().get(block).lines());
+                }
+            }
+        }
+        return places.stream();
     }
 
+    private boolean wasCalled(ProbedFunction probed) {
+        return probesHit.contains(probed.id());
+    }
+
+    /** The functions that reports may mention. */
     private Stream<ProbedFunction> listedFunctions() {
         return functionsByFile.values().stream().flatMap(List::stream).filter(ProbedFunction::listed);
     }
 
     private Stream<ProbedFunction> uncalledFunctions() {
-        return listedFunctions().filter(probed -> !probesHit.contains(probed.id()));
+        return listedFunctions().filter(probed -> !wasCalled(probed));
     }
 
     /** Returns one line with the title and the names, or no line if there are no names. */

@@ -42,9 +42,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * unpatched code, which shows whether a failure is the patch's fault.
  */
 public final class SourceDesign implements Design {
-    /** Limits on swap for a tag store in C. After each call the whole heap is saved, and each slot's tags are read. */
+    /**
+     * The most swap slots for a tag store in C. More would be too slow, since the checker saves the whole C heap and
+     * reads each slot's tags after every call.
+     */
     private static final int MAX_SLOTS = 4096;
 
+    /** The most pages that may be in swap at once, for the same reason. */
     private static final int MAX_PAGES_IN_SWAP = 300;
 
     private final String name;
@@ -57,10 +61,13 @@ public final class SourceDesign implements Design {
     private final @Nullable SourceDesign base;
     private final SourceCoverage coverage;
     private final Map<Shim, SourceCompiler> compilers;
+    /** Judges whether the base has a failure too; null if there is no base. */
     private final @Nullable InheritedFailures inheritedFailures;
+    /** Whether leaked memory fails a run. False in the result of {@link #ignoringLeaks}. */
     private boolean reportsLeaks = true;
     /** The cached result of {@link #savesTagsBySlot}; null until it is first called. */
-    private volatile @Nullable Boolean savedTagsOnly;
+    private volatile @Nullable Boolean savesTagsBySlot;
+    /** The cached result of {@link #cpus()}; null until it is first called. */
     private volatile @Nullable List<Cpu> cpus;
 
     private SourceDesign(
@@ -118,17 +125,18 @@ public final class SourceDesign implements Design {
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
             Function<Path, Map<String, String>> applyPatch = request.patch();
             if (applyPatch == null) {
-                return of(files, includes, tree == null ? List.of() : List.of(tree), directory, null, List.of());
+                return compile(files, includes, tree == null ? List.of() : List.of(tree), directory, null, List.of());
             }
             Path root = tree == null ? Path.of("") : tree;
             Path copies = directory.resolve("patched");
             PatchedSources patch = new PatchedSources(applyPatch.apply(root), root, copies);
+            // The base has only the files that exist before the patch.
             List<Path> existing = files.stream().filter(Files::exists).toList();
             SourceDesign base = existing.isEmpty() ? null : compileBase(existing, includes, root, directory);
-            List<Path> after =
+            List<Path> patchedFiles =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
-            after.addAll(patch.addedFiles(after));
-            return of(after, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
+            patchedFiles.addAll(patch.addedFiles(patchedFiles));
+            return compile(patchedFiles, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
         }
@@ -141,12 +149,12 @@ public final class SourceDesign implements Design {
     private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
             throws IOException, SourceException {
         try {
-            return of(files, includes, List.of(tree), directory.resolve("before"), null, List.of());
+            return compile(files, includes, List.of(tree), directory.resolve("before"), null, List.of());
         } catch (SourceException e) {
             if (includes.isEmpty() || e.isLimit()) {
                 throw e;
             }
-            return of(files, List.of(), List.of(tree), directory.resolve("before-alone"), null, List.of());
+            return compile(files, List.of(), List.of(tree), directory.resolve("before-alone"), null, List.of());
         }
     }
 
@@ -155,7 +163,14 @@ public final class SourceDesign implements Design {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);
     }
 
-    private static SourceDesign of(
+    /**
+     * Compiles one version of the files, patched or not.
+     *
+     * @param trees the directories to search, in order, for the kernel's headers
+     * @param directory where to build
+     * @param changes what the patch changes in the files; empty for unpatched files
+     */
+    private static SourceDesign compile(
             List<Path> files,
             List<Path> includes,
             List<Path> trees,
@@ -172,11 +187,11 @@ public final class SourceDesign implements Design {
             SourceCompiler compiler =
                     new SourceCompiler(clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
             // Compiles once for a small model, so that errors in the files are reported before any test runs.
-            compiler.make(
+            compiler.build(
                     switch (shim) {
                         case TAGS -> TagCalls.defines(TagCalls.MIN_TAG_BYTES);
-                        case TABLES -> TablesInC.defines(2);
-                        case ADI -> AdiInC.defines(1);
+                        case TABLES -> TablesInC.defines(/* cont= */ 2);
+                        case ADI -> AdiInC.defines(/* granules= */ 1);
                     });
             compilers.put(shim, compiler);
         }
@@ -223,6 +238,7 @@ public final class SourceDesign implements Design {
         return name;
     }
 
+    /** Adjusts the specification's options to the C code: SPARC saves tags at unmap, and arm64 at writeback. */
     @Override
     public Profile profile(Profile profile) {
         if (adiCompiler != null) {
@@ -234,13 +250,13 @@ public final class SourceDesign implements Design {
     @Override
     public @Nullable String skipReason(Bounds bounds) {
         // Each page size above 4K needs a compilation of its own, so only powers of two are run.
-        if (bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES && Integer.bitCount(bounds.granules()) > 1) {
+        boolean isAbove4k = bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES;
+        if (isAbove4k && Integer.bitCount(bounds.granules()) > 1) {
             return "no kernel has pages of this size";
         }
-        boolean keepsTags = adiCompiler != null || tagsCompiler != null && StoreInC.isIn(tagsCompiler);
-        if (keepsTags
-                && (bounds.slots() > MAX_SLOTS
-                        || Math.min(bounds.slots(), bounds.mms() * bounds.vas()) > MAX_PAGES_IN_SWAP)) {
+        boolean hasTagStoreInC = adiCompiler != null || (tagsCompiler != null && StoreInC.isIn(tagsCompiler));
+        int mostPagesInSwap = Math.min(bounds.slots(), bounds.mms() * bounds.vas());
+        if (hasTagStoreInC && (bounds.slots() > MAX_SLOTS || mostPagesInSwap > MAX_PAGES_IN_SWAP)) {
             return "swap is too large for a store in C";
         }
         if (adiCompiler != null) {
@@ -282,16 +298,23 @@ public final class SourceDesign implements Design {
     /** Whether the saved tags of each slot are the C code's whole state. The first call runs a short random test. */
     @Override
     public synchronized boolean savesTagsBySlot() {
-        Boolean result = savedTagsOnly;
+        Boolean result = savesTagsBySlot;
         if (result == null) {
-            SourceCompiler store = tagsCompiler;
-            result = adiCompiler == null
-                    && (store == null
-                            || !StoreInC.isIn(store)
-                            || coverage.uncounted(() -> PerSlotStoreInC.fits(store)));
-            savedTagsOnly = result;
+            result = testSavesTagsBySlot();
+            savesTagsBySlot = result;
         }
         return result;
+    }
+
+    private boolean testSavesTagsBySlot() {
+        if (adiCompiler != null) {
+            return false; // ADI saves tags by virtual address
+        }
+        SourceCompiler store = tagsCompiler;
+        if (store == null || !StoreInC.isIn(store)) {
+            return true; // the tag store is the reference's
+        }
+        return coverage.uncounted(() -> PerSlotStoreInC.fits(store));
     }
 
     @Override
@@ -322,17 +345,15 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(tagsCompiler).ignoringLeaks();
         }
-        return Boolean.TRUE.equals(savedTagsOnly) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
+        return Boolean.TRUE.equals(savesTagsBySlot) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
 
-    /**
-     * The failures so far that the files have without the patch too; null if there is no patch, or it adds them all.
-     */
+    /** The failures so far that also occur without the patch; null if there is no base. */
     public @Nullable InheritedFailures inheritedFailures() {
         return inheritedFailures;
     }
 
-    /** The same code and the same base, whose runs go on past a leak. The two designs share their coverage. */
+    /** Returns a copy of this design in which leaked memory does not fail a run. The two share their coverage. */
     public SourceDesign ignoringLeaks() {
         SourceDesign design =
                 new SourceDesign(name, compilers, base == null ? null : base.ignoringLeaks(), coverage);

@@ -27,7 +27,8 @@ import java.util.Set;
  * calls of imported functions.
  *
  * <p>In Linux, the caller of an accessor flushes the TLB for the PTEs that it asked to change. Here each accessor
- * includes that flush, as in the Java version.
+ * includes that flush, as in the Java version. Work that pagetwin does in place of the C code is recorded as a
+ * {@link Substitution}, so that the report can say that it was not tested.
  */
 final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** PTEs per address space, and the number of address spaces. Both must match the C export wrappers. */
@@ -38,6 +39,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** The virtual page number at which each address space starts. */
     private static final int FIRST_USER_PAGE = 0x40000000 >> 12;
 
+    /** The size of the sandbox's memory, in WebAssembly's pages of 64 KB. */
     private static final int WASM_PAGES = 3;
 
     /** {@code CONT_PTES} with 4 KB pages. */
@@ -45,6 +47,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     private final SourceCoverage coverage;
     private final WasmInstance instance;
+
+    // The C functions behind the accessors.
     private final WasmInstance.Export get;
     private final WasmInstance.Export getLockless;
     private final WasmInstance.Export setPtes;
@@ -83,7 +87,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /** The CPUs to test on. CPUs with a relaxed break-before-make rule are included only if the code asks for it. */
     static List<Cpu> cpus(SourceCompiler compiler) {
-        return compiler.code(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
+        return compiler.module(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
 
     @SuppressWarnings("nullness") // no callback runs before construction completes
@@ -124,6 +128,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         handlers.put("unmodelled", args -> {
             throw new Unsupported(stringAt(args[0]));
         });
+        // In place of mte_sync_tags: tells the arch hooks of a tagged PTE for each page, at a dummy address.
         handlers.put("sync_tags", args -> {
             coverage.substituted(Substitution.TAGS_BEFORE_SET);
             int firstPfn = (int) args[0];
@@ -144,11 +149,11 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("xchg", args -> {
             int index = indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
-            return exchange(index / PTES_PER_MM, index % PTES_PER_MM, args[1]);
+            return exchange(mmOf(index), vaOf(index), args[1]);
         });
         handlers.put("cmpxchg", args -> {
             int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
-            return compareAndExchange(index / PTES_PER_MM, index % PTES_PER_MM, args[1], args[2]);
+            return compareAndExchange(mmOf(index), vaOf(index), args[1], args[2]);
         });
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
@@ -157,8 +162,10 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
             flush(mm, va, count, /* local= */ args[3] != 0, /* devices= */ args[4] != 0);
             return 0;
         });
+        // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
         handlers.put("has_bbml3", args -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
         handlers.put("manages_dirty", args -> cpu().managesDirty() ? 1 : 0);
+        // Reports a feature test for coverage: the calling function, the feature and the answer, which is passed on.
         handlers.put("feature", args -> {
             coverage.askedForFeature(stringAt(args[0]), stringAt(args[1]), /* present= */ args[2] != 0);
             return args[2];
@@ -170,7 +177,12 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return instance.memory().readCString((int) address);
     }
 
-    /** Passes a TLB flush of the C code to the model, cut to the model's small address space. */
+    /**
+     * Passes a TLB flush of the C code to the model, cut to the model's small address space.
+     *
+     * @param local whether only this CPU's TLB is flushed
+     * @param devices whether the TLBs of devices are flushed too
+     */
     private void flush(int mm, int va, int count, boolean local, boolean devices) {
         int first = Math.max(va, 0);
         int pages = Math.min(va + count, vas()) - first;
@@ -189,15 +201,24 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
     /** @throws Trap if the index is outside the page tables */
     @Override
     public long read(int index) {
-        return word(checkedIndex(index) / PTES_PER_MM, index % PTES_PER_MM);
+        return word(mmOf(checkedIndex(index)), vaOf(index));
     }
 
     /** @throws Trap if the index is outside the page tables */
     @Override
     public void write(int index, long value) {
-        write(checkedIndex(index) / PTES_PER_MM, index % PTES_PER_MM, value);
+        write(mmOf(checkedIndex(index)), vaOf(index), value);
     }
 
+    private static int mmOf(int index) {
+        return index / PTES_PER_MM;
+    }
+
+    private static int vaOf(int index) {
+        return index % PTES_PER_MM;
+    }
+
+    /** The index of the PTE that an atomic operation of {@code size} bytes accesses. */
     private int indexForAtomic(long address, long size) {
         if (address < TableMemory.TABLES || size != Long.BYTES) {
             throw new Unsupported("an atomic access to something other than a whole PTE");
@@ -205,8 +226,9 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return checkedIndex((int) (address - TableMemory.TABLES) / Long.BYTES);
     }
 
+    /** Returns the index, or fails the run if the model has no PTE there. */
     private int checkedIndex(int index) {
-        if (index % PTES_PER_MM >= vas() || at(index / PTES_PER_MM, index % PTES_PER_MM) >= words().length) {
+        if (vaOf(index) >= vas() || at(mmOf(index), vaOf(index)) >= words().length) {
             throw new Trap("accesses a PTE outside the page tables");
         }
         return index;

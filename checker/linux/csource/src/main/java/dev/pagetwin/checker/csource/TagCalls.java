@@ -26,33 +26,45 @@ import run.endive.runtime.Memory;
  * {@link StoreInC} and {@link PagesInC} call the C functions through this class. The C code calls back into it for
  * allocations, locks, page flags and the tags of pages.
  *
+ * <p>The file has three parts: the setup of the sandbox, the <em>imports</em> (Java methods that C calls), and the
+ * <em>exports</em> (C functions that Java calls). A <em>hook</em> is an arch function that the kernel's mm code calls,
+ * such as {@code arch_prepare_to_swap}. The <em>stubs</em> are pagetwin's replacements for the kernel's headers. Where
+ * pagetwin does work in place of the C code, it records a {@link Substitution}, so that the report can say so.
+ *
  * <p>A page of the model has only a few granules (the units that carry one tag), but the C code sees a page of full
- * size. So each granule of the model stands for a run of granules in C. On both sides a byte holds two tags.
+ * size. {@link PackedTags} converts between the two.
  *
  * <p>The checker cannot look into the C code's data structures. It uses two scratch pages outside the model instead:
- * saving the page {@link #SOURCE} sets a slot's saved tags, and restoring to the page {@link #SCRATCH} reads them.
+ * saving the page {@link #FILL_PFN} sets a slot's saved tags, and restoring to the page {@link #PEEK_PFN} reads them.
  */
 final class TagCalls {
-    /** The packed tags of a 4K page, which is the smallest that kernel code expects. */
+    /** The bytes that the tags of a 4K page take. Kernel code expects no smaller page. */
     static final int MIN_TAG_BYTES = 128;
 
     /** The position of the swap type in the stubs' {@code swp_entry_t}. */
     private static final int SWAP_TYPE_SHIFT = 26;
 
-    /** The PFNs of the two scratch pages. */
-    static final int SCRATCH = 0xfffff;
-    static final int SOURCE = 0xffffe;
+    /** The scratch page to which the checker restores a slot's saved tags, in order to read them. */
+    private static final int PEEK_PFN = 0xfffff;
+
+    /** The scratch page from which the checker saves tags, in order to set a slot's saved tags. */
+    private static final int FILL_PFN = 0xffffe;
+
+    /** Is set in a swap PTE that is passed to C, so that it is never 0, which stands for "no swap PTE". */
+    private static final long SWAP_PTE_MARK = 1L << 63;
 
     /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
     private static final long[] INITIAL_STATE = {0, 1};
 
+    /** The page flags by their bit number in the stubs, which is their ordinal. */
     private static final List<PageFlag> FLAGS = List.of(PageFlag.values());
     /** Heap bytes for whatever the C allocates besides saved tags. */
     private static final int SPARE_HEAP = 0x8000;
 
-    /** The size of {@code struct page} and the offset of {@code folio->swap}, in 64-bit words. */
+    /** The size of {@code struct page}, in 64-bit words. */
     private static final int PAGE_WORDS = 8;
 
+    /** The offset of {@code folio->swap} in {@code struct page}, in 64-bit words. */
     private static final int SWAP_WORD = 1;
 
     /** The swap hook that is running. */
@@ -62,28 +74,35 @@ final class TagCalls {
         RESTORE
     }
 
+    /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
     private final SourceCoverage coverage;
     private final Heap heap;
     private final LocksInC locks;
+    /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
     private final WasmInstance sandbox;
+    /** Whether the user's files define {@code copy_highpage}. */
     private final boolean hasCopyHighpage;
+    /** Whether the user's files define {@code mte_sync_tags}. */
     private final boolean hasSyncTags;
 
     /** Up to Linux 6.3, {@code mte_sync_tags} also restores tags when the PTE is set. */
     private final boolean syncRestores;
 
-    /** Buffers for a page's tags in the model's layout and in the C layout. */
+    /** A buffer for the tags of one page of the model. */
     private final byte[] modelTags;
 
+    /** A buffer for the tags of one page as the C code sees it. */
     private final byte[] fullPageTags;
 
-    /** The tags of the scratch pages {@link #SOURCE} and {@link #SCRATCH}. */
-    private final byte[] sourceTags;
+    /** The tags of the page {@link #FILL_PFN}. */
+    private final byte[] fillTags;
 
-    private final byte[] scratchTags;
-    private boolean scratchWasRestored;
+    /** The tags of the page {@link #PEEK_PFN}. */
+    private final byte[] peekedTags;
+    /** Whether the C code has restored tags to {@link #PEEK_PFN} since {@link #peekSavedTags} began. */
+    private boolean peekFoundTags;
 
     /** Pages with PG_mte_lock taken but PG_mte_tagged not yet set. */
     private final BitSet tagLockedPages = new BitSet();
@@ -92,12 +111,12 @@ final class TagCalls {
     private long[] state = INITIAL_STATE;
 
     /** Whether an allocation has been made to fail, and the running hook has not warned of it yet. */
-    private boolean mayWarn;
+    private boolean expectsWarning;
 
     private Hook runningHook = Hook.NONE;
     /** The folio of the running swap hook: its first PFN, its first swap slot and its number of pages. */
     private int folioHead;
-    private @SlotNo int slot = Ids.slot(0);
+    private @SlotNo int folioSlot = Ids.slot(0);
     private int folioPages = 1;
 
     /** The imports that the Java host implements. */
@@ -162,8 +181,8 @@ final class TagCalls {
         this.hasSyncTags = sync != null;
         this.syncRestores = sync != null && Shim.hasOldPteArgument(sync);
         this.modelTags = new byte[env.geometry().tagBytes()];
-        this.sourceTags = new byte[modelTags.length];
-        this.scratchTags = new byte[modelTags.length];
+        this.fillTags = new byte[modelTags.length];
+        this.peekedTags = new byte[modelTags.length];
         this.fullPageTags = new byte[tagBytes(env.geometry())];
         int wasmPages = (Heap.BASE + heapBytes(env.geometry())) / Memory.PAGE_SIZE + 1;
         this.sandbox = compiler.sandbox(
@@ -197,8 +216,8 @@ final class TagCalls {
 
         // Folios and page flags. The first argument is a PFN.
         handlers.put("swap_entry", args -> swapEntryOf((int) args[0]));
-        handlers.put("folio_head", args -> isInFolio((int) args[0]) ? folioHead : env.folioHead(Ids.pfn((int) args[0])));
-        handlers.put("folio_nr_pages", args -> isInFolio((int) args[0]) ? folioPages : env.folioPages(Ids.pfn((int) args[0])));
+        handlers.put("folio_head", args -> folioHeadOf((int) args[0]));
+        handlers.put("folio_nr_pages", args -> folioPagesOf((int) args[0]));
         handlers.put("page_flag", args -> pageFlag((int) args[0], flagOfBit((int) args[1])) ? 1 : 0);
         handlers.put("flag_after_restore", args -> {
             substituted(Substitution.FLAG_AFTER_RESTORE);
@@ -222,6 +241,7 @@ final class TagCalls {
         return handlers;
     }
 
+    /** Lets a run go on after the C code has leaked memory. */
     void ignoreLeaks() {
         heap.ignoreLeaks();
     }
@@ -248,31 +268,47 @@ final class TagCalls {
         }
     }
 
+    // ---- imports: allocations, locks and page flags
+
     /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
     private void substituted(Substitution substitution) {
-        if (runningHook == Hook.NONE || folioHead != SCRATCH && folioHead != SOURCE) {
+        if (runningHook == Hook.NONE || !isScratchPage(folioHead)) {
             coverage.substituted(substitution);
         }
     }
 
+    private static boolean isScratchPage(int pfn) {
+        return pfn == PEEK_PFN || pfn == FILL_PFN;
+    }
+
     /** Whether a page belongs to the folio of the running swap hook. */
-    private boolean isInFolio(int pfn) {
+    private boolean isInHookFolio(int pfn) {
         return runningHook != Hook.NONE && pfn >= folioHead && pfn < folioHead + folioPages;
     }
 
+    private int folioHeadOf(int pfn) {
+        return isInHookFolio(pfn) ? folioHead : env.folioHead(Ids.pfn(pfn));
+    }
+
+    private int folioPagesOf(int pfn) {
+        return isInHookFolio(pfn) ? folioPages : env.folioPages(Ids.pfn(pfn));
+    }
+
+    /** Returns the swap entry of a page of the folio that is being saved or restored. */
     private long swapEntryOf(int pfn) {
         if (runningHook == Hook.NONE) {
             throw new Unsupported("reads the swap entry of a page, which is only modelled in a save or a restore");
         }
-        if (!isInFolio(pfn)) {
+        if (!isInHookFolio(pfn)) {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
         if (runningHook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
             substituted(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
-        return swapEntry(Ids.slot(slot + pfn - folioHead));
+        return swapEntry(Ids.slot(folioSlot + pfn - folioHead));
     }
 
+    /** Decides whether an XArray gets no memory for a new node. Failures are injected only during a save. */
     private boolean xarrayNodeAllocationFails() {
         if (runningHook != Hook.SAVE) {
             substituted(Substitution.RELIABLE_ALLOCATION);
@@ -281,6 +317,7 @@ final class TagCalls {
         return allocationFails();
     }
 
+    /** Allocates from the C heap. Returns the address, or 0 (NULL) for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
         if (mayFail && runningHook != Hook.SAVE) {
             substituted(Substitution.RELIABLE_ALLOCATION);
@@ -295,10 +332,10 @@ final class TagCalls {
         return address;
     }
 
-    /** Asks the model whether to inject an allocation failure. A save from {@link #SOURCE} never fails. */
+    /** Asks the model whether to inject an allocation failure. A save from {@link #FILL_PFN} never fails. */
     private boolean allocationFails() {
-        boolean fails = folioHead != SOURCE && !env.allocTagBuffer();
-        mayWarn |= fails;
+        boolean fails = folioHead != FILL_PFN && !env.allocTagBuffer();
+        expectsWarning |= fails;
         return fails;
     }
 
@@ -312,14 +349,15 @@ final class TagCalls {
 
     /** Linux warns on purpose when it cannot store tags. Any other warning is a failure. */
     private long warn(int messageAddress) {
-        if (!mayWarn) {
+        if (!expectsWarning) {
             return trap(messageAddress);
         }
-        mayWarn = false;
+        expectsWarning = false;
         substituted(Substitution.EXPECTED_WARNING);
         return 0;
     }
 
+    /** Takes a lock of the C code. The arguments and the result are those of {@link LocksInC#lock}. */
     private long lock(int address, int how, int place) {
         // RCU has no address, and keeps no other task out.
         if (address != 0) {
@@ -328,6 +366,7 @@ final class TagCalls {
         return locks.lock(address, how, place, /* counts= */ !sandbox.isInspecting());
     }
 
+    /** Fails the run with a message from the C code's memory. Never returns. */
     private long trap(int messageAddress) {
         throw new Trap(sandbox.memory().readCString(messageAddress));
     }
@@ -339,7 +378,7 @@ final class TagCalls {
             throw new Trap(
                     "takes PG_mte_lock without setting PG_mte_tagged: the next task to map the page waits forever");
         }
-        if (folioHead != SCRATCH && folioHead != SOURCE) {
+        if (!isScratchPage(folioHead)) {
             state = locks.save(heap.save());
         }
         return 0;
@@ -373,12 +412,12 @@ final class TagCalls {
      * cache.
      */
     private boolean kernelHas(int pfn, PageFlag flag) {
-        if (!isInFolio(pfn)) {
+        if (!isInHookFolio(pfn)) {
             return env.has(Ids.pfn(pfn), flag);
         }
         return switch (flag) {
             case LOCKED, SWAPBACKED -> true;
-            case MTE_TAGGED, MTE_LOCK -> pfn == SOURCE || modelHas(pfn, flag);
+            case MTE_TAGGED, MTE_LOCK -> pfn == FILL_PFN || modelHas(pfn, flag);
             default -> runningHook == Hook.SAVE ? hasAtSave(pfn, flag) : hasAtRestore(pfn, flag);
         };
     }
@@ -388,7 +427,7 @@ final class TagCalls {
         return switch (flag) {
             case SWAPCACHE -> true;
             case DIRTY, MAPPED -> false;
-            case ANON -> pfn == SOURCE || modelHas(pfn, flag);
+            case ANON -> pfn == FILL_PFN || modelHas(pfn, flag);
             default -> modelHas(pfn, flag);
         };
     }
@@ -398,7 +437,7 @@ final class TagCalls {
      * into the swap cache becomes anonymous only when it is first mapped.
      */
     private boolean hasAtRestore(int pfn, PageFlag flag) {
-        if (pfn == SCRATCH) {
+        if (pfn == PEEK_PFN) {
             return flag == PageFlag.SWAPCACHE;
         }
         if (!modelHas(pfn, PageFlag.SWAPCACHE) || !modelHas(pfn, flag)) {
@@ -411,12 +450,12 @@ final class TagCalls {
     }
 
     private boolean modelHas(int pfn, PageFlag flag) {
-        return pfn != SOURCE && pfn != SCRATCH && env.has(Ids.pfn(pfn), flag);
+        return !isScratchPage(pfn) && env.has(Ids.pfn(pfn), flag);
     }
 
     /** Tries to take a page's {@code PG_mte_lock}. Returns 1 on success. */
     private long tryLock(int pfn) {
-        if (pfn == SCRATCH) {
+        if (pfn == PEEK_PFN) {
             return 1;
         }
         boolean taken = env.tryTagLock(Ids.pfn(pfn));
@@ -424,19 +463,20 @@ final class TagCalls {
         return taken ? 1 : 0;
     }
 
+    /** Sets a page's {@code PG_mte_tagged}. */
     private long setTagged(int pfn) {
-        if (pfn != SCRATCH) {
+        if (pfn != PEEK_PFN) {
             tagLockedPages.clear(pfn);
             env.setTagged(Ids.pfn(pfn));
         }
         return 0;
     }
 
-    // ---- copying tags between the model and C
+    // ---- imports: copying tags between the model and C
 
     private long zeroTags(int pfn) {
-        if (pfn == SCRATCH) {
-            Arrays.fill(scratchTags, (byte) 0);
+        if (pfn == PEEK_PFN) {
+            Arrays.fill(peekedTags, (byte) 0);
         } else {
             env.zeroTags(Ids.pfn(pfn));
         }
@@ -445,12 +485,12 @@ final class TagCalls {
 
     /** Copies a page's tags to the C buffer at address {@code to}. */
     private long readTags(int pfn, int to) {
-        if (pfn == SOURCE) {
-            System.arraycopy(sourceTags, 0, modelTags, 0, modelTags.length);
+        if (pfn == FILL_PFN) {
+            System.arraycopy(fillTags, 0, modelTags, 0, modelTags.length);
         } else {
             env.readTags(Ids.pfn(pfn), modelTags);
         }
-        expandToFullPage();
+        PackedTags.expand(modelTags, env.geometry().granules(), fullPageTags);
         sandbox.memory().write(to, fullPageTags, 0, fullPageTags.length);
         return 0;
     }
@@ -461,39 +501,18 @@ final class TagCalls {
      */
     private long writeTags(int pfn, int from) {
         byte[] restored = sandbox.memory().readBytes(from, fullPageTags.length);
-        int granules = env.geometry().granules();
-        Arrays.fill(modelTags, (byte) 0);
-        long pageGranules = 2L * restored.length;
-        for (int granule = 0; granule < granules; granule++) {
-            int firstOfRun = (int) ((granule * pageGranules + granules - 1) / granules);
-            modelTags[granule / 2] |= (byte) (tagOf(restored, firstOfRun) << (4 * (granule % 2)));
-        }
-        expandToFullPage();
+        PackedTags.shrink(restored, modelTags, env.geometry().granules());
+        PackedTags.expand(modelTags, env.geometry().granules(), fullPageTags);
         if (!Arrays.equals(restored, fullPageTags)) {
             throw new Trap("restores tags that no page had");
         }
-        if (pfn == SCRATCH) {
-            System.arraycopy(modelTags, 0, scratchTags, 0, modelTags.length);
-            scratchWasRestored = true;
+        if (pfn == PEEK_PFN) {
+            System.arraycopy(modelTags, 0, peekedTags, 0, modelTags.length);
+            peekFoundTags = true;
         } else {
             env.writeTags(Ids.pfn(pfn), modelTags);
         }
         return 0;
-    }
-
-    /** Fills {@link #fullPageTags} by repeating each tag of {@link #modelTags}. */
-    private void expandToFullPage() {
-        int pageGranules = 2 * fullPageTags.length;
-        int granules = env.geometry().granules();
-        for (int i = 0; i < fullPageTags.length; i++) {
-            int low = tagOf(modelTags, (int) ((long) 2 * i * granules / pageGranules));
-            int high = tagOf(modelTags, (int) ((2L * i + 1) * granules / pageGranules));
-            fullPageTags[i] = (byte) (low | high << 4);
-        }
-    }
-
-    private static int tagOf(byte[] bytes, int granule) {
-        return (bytes[granule >> 1] >> (4 * (granule & 1))) & 0xf;
     }
 
     // ---- exports
@@ -505,12 +524,12 @@ final class TagCalls {
 
     private long call(Hook running, String export, long... arguments) {
         runningHook = running;
-        mayWarn = false;
+        expectsWarning = false;
         return exports.computeIfAbsent(export, sandbox::export).call(arguments);
     }
 
     /** Calls {@code copy_highpage}. Returns false if the user's files do not define it. */
-    boolean copied(@PfnNo int to, @PfnNo int from) {
+    boolean tryCopyHighpage(@PfnNo int to, @PfnNo int from) {
         if (!hasCopyHighpage) {
             return false;
         }
@@ -524,24 +543,25 @@ final class TagCalls {
      * <p>Where the specification initialises tags in two steps, the C code does both in the first, so the second step
      * only sets the flag.
      */
-    boolean synced(int mm, @VpnNo int va, long pte) {
+    boolean trySyncTags(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
             return false;
         }
-        long old = env.pte(mm, va);
-        boolean swapped = syncRestores && PteCodec.isSwap(old);
+        long oldPte = env.pte(mm, va);
+        boolean restoresFromSwap = syncRestores && PteCodec.isSwap(oldPte);
         if (PteCodec.exposesTags(pte) && env.tagsLocked(PteCodec.pfn(pte))) {
+            // The second step: an earlier call has taken PG_mte_lock and written the tags.
             coverage.substituted(Substitution.TAGS_IN_TWO_STEPS);
             env.setTagged(PteCodec.pfn(pte));
-        } else if (PteCodec.exposesTags(pte) || (swapped && PteCodec.isValid(pte))) {
-            call("sync_tags", pte, swapped ? swapPteForC(old) : 0);
+        } else if (PteCodec.exposesTags(pte) || (restoresFromSwap && PteCodec.isValid(pte))) {
+            call("sync_tags", pte, restoresFromSwap ? swapPteForC(oldPte) : 0);
         }
         return true;
     }
 
-    /** Encodes a swap PTE for the export wrapper: its swap entry, with the top bit set so that it is never 0. */
+    /** Encodes a swap PTE for the export {@code sync_tags}. */
     private static long swapPteForC(long pte) {
-        return (1L << 63) | ((long) PteCodec.swapType(pte) << SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
+        return SWAP_PTE_MARK | ((long) PteCodec.swapType(pte) << SWAP_TYPE_SHIFT) | PteCodec.swapOffset(pte);
     }
 
     /**
@@ -550,7 +570,7 @@ final class TagCalls {
      */
     boolean prepare(int folio, @SlotNo int first, int count, int index) {
         folioHead = folio;
-        slot = first;
+        folioSlot = first;
         folioPages = count;
         return call(Hook.SAVE, "prepare_to_swap", folio + index) == 0;
     }
@@ -558,7 +578,7 @@ final class TagCalls {
     /** Calls the restore hook for the page at {@code index} in a folio of {@code count} pages. */
     void restore(@SlotNo int first, int folio, int count, int index) {
         folioHead = folio;
-        slot = first;
+        folioSlot = first;
         folioPages = count;
         @SlotNo int slotNumber = Ids.slot(first + index);
         call(
@@ -571,10 +591,11 @@ final class TagCalls {
 
     /** Reads the slot's saved tags, or null, without changing the C state. */
     byte @Nullable [] peekSavedTags(@SlotNo int slotNumber) {
-        scratchWasRestored = false;
-        heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, SCRATCH, 1, 0)));
-        folioHead = 0;
-        return scratchWasRestored ? scratchTags.clone() : null;
+        peekFoundTags = false;
+        // An inspection counts for no coverage, and its changes to the heap are undone.
+        heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, PEEK_PFN, 1, 0)));
+        folioHead = 0; // no longer a scratch page, so later calls count again
+        return peekFoundTags ? peekedTags.clone() : null;
     }
 
     /** The current snapshot of the C state. */
@@ -594,11 +615,11 @@ final class TagCalls {
         for (int slotNumber = 0; slotNumber < savedTags.size(); slotNumber++) {
             byte[] tags = savedTags.get(slotNumber);
             if (tags != null) {
-                System.arraycopy(tags, 0, sourceTags, 0, sourceTags.length);
-                prepare(SOURCE, Ids.slot(slotNumber), 1, 0);
+                System.arraycopy(tags, 0, fillTags, 0, fillTags.length);
+                prepare(FILL_PFN, Ids.slot(slotNumber), 1, 0);
             }
         }
-        folioHead = 0;
+        folioHead = 0; // no longer a scratch page, so later calls count again
         state = locks.save(heap.save());
     }
 }

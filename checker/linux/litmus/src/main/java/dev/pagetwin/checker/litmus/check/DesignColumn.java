@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.check;
 
+import java.util.Collection;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -48,17 +49,23 @@ import java.util.stream.Stream;
  * Runs all cases of a litmus test on one design, and holds the results as a {@link Column} of the outcome table. It
  * also gives the verdicts of the test and its claims, and the notes that are printed below the table.
  *
- * <p>Three words recur here. A <em>family</em> is a set of cases that differ only in their choice for {@code any}. A
- * <em>limit</em> is a known difference between the model and Linux, which makes some facts unknown. A <em>gap</em> is
- * an outcome that a real kernel has shown although the model does not allow it.
+ * <p>A <em>design</em> is an implementation of the model, in Java or C. A <em>case</em> is the test's program for one
+ * value of each variable. A case is run once for each way that Linux could take. The <em>outcome</em> of a run consists
+ * of <em>facts</em>, such as a call's result or a tag that was read. A <em>claim</em> is an assertion about outcomes.
+ *
+ * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in
+ * the calls chosen for such lines. A <em>limit</em> is a known difference between the model and Linux, which makes some
+ * facts unknown. A <em>gap</em> is an outcome that a real kernel has shown although the model does not allow it.
  */
 public final class DesignColumn implements Column {
     /** The page size in bytes that gives {@code cont} and {@code pmd} their values on the model. */
     public static final int PAGE_SIZE = 4096;
 
+    /** The most unknown facts that the warning about a limit lists. */
     private static final int MOST_FACTS_NAMED = 8;
 
     private final CaseRunner runner;
+    /** The test without the cases that the design cannot run, and the reasons for leaving them out. */
     private final RunnableCases runnable;
 
     /** The raw result of each case, by the case's key. */
@@ -68,8 +75,11 @@ public final class DesignColumn implements Column {
      * The runs of each case that are shown in the table: without those that an {@code assume} line has filtered out.
      */
     private final Map<Object, CaseRuns> runs = new HashMap<>();
+    /** Tells whether the user has interrupted the command. */
     private final Stop stop;
+    /** The number of runs in the table. */
     private long keptRuns;
+    /** The number of runs that an {@code assume} line has left out. */
     private long filteredRuns;
 
     private DesignColumn(CaseRunner runner, RunnableCases runnable, Map<Object, CaseResult> results, Stop stop) {
@@ -84,7 +94,8 @@ public final class DesignColumn implements Column {
         CaseRunner runner = new CaseRunner(design, compare);
         Map<Object, CaseResult> results = new LinkedHashMap<>();
         String name = test.fileName() + " on " + design.name();
-        // Whether a case can run shows only when it is run, so this callback also collects the results.
+        // The callback returns why a case is skipped, or null. That shows only when the case is run, so the callback
+        // also collects the results.
         RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
             if (stop.requested()) {
                 return "interrupted";
@@ -94,7 +105,7 @@ public final class DesignColumn implements Column {
                     name + String.format(Locale.ROOT, ", case %,d of %,d", results.size() + 1, cases),
                     results.size(),
                     cases);
-            // The runner reads all pages back by itself.
+            // The final calls that read every page back are left out, since the runner checks all pages by itself.
             CaseResult result = runner.run(test, testCase.withProgram(testCase.withoutReadBack()));
             results.put(testCase.key(), result);
             return result.skipReason();
@@ -115,8 +126,9 @@ public final class DesignColumn implements Column {
             CaseResult result = resultOf(testCase);
             CaseRuns kept = runsOf(testCase);
             Variant variant = Variant.exactly(testCase.program());
-            result.outcomes().forEach((ofProgram, tally) -> {
-                Answer outcome = testCase.choice().asWritten(ofProgram);
+            result.outcomes().forEach((rawOutcome, tally) -> {
+                // Numbers the calls as the test does, rather than as the program with the chosen calls does.
+                Answer outcome = testCase.choice().asWritten(rawOutcome);
                 if (appliesAssumptions && test.rulesOut(testCase, outcome)) {
                     filteredRuns += tally.count();
                 } else {
@@ -136,6 +148,7 @@ public final class DesignColumn implements Column {
         return Optional.ofNullable(results.get(testCase.key())).orElseThrow();
     }
 
+    /** All outcomes of a case, including those that break an {@code assume} line. */
     private List<Answer> outcomesOf(Litmus.Case testCase) {
         return resultOf(testCase).outcomes().keySet().stream()
                 .map(testCase.choice()::asWritten)
@@ -143,8 +156,9 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * All outcomes of a case for a release such as {@code 6.12}, whatever the test assumes. A release that the model
-     * does not follow gets those of both. Empty unless all runs of the case were made and have passed.
+     * Returns the outcomes that the model allows for a case on a Linux release such as {@code 6.12}, whatever the test
+     * assumes. For a release that is not among {@link #releases}, the outcomes of all releases are allowed. The list is
+     * empty unless all runs of the case were made and have passed.
      */
     public List<Answer> allowed(Litmus.Case testCase, String release) {
         List<Answer> allowed = new ArrayList<>();
@@ -181,10 +195,9 @@ public final class DesignColumn implements Column {
     private Map<ModelLimit, Set<String>> limitsMet(List<Litmus.Case> cases) {
         Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         for (Litmus.Case testCase : cases) {
-            resultOf(testCase)
-                    .limits()
-                            .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
-                            .addAll(facts));
+            Map<ModelLimit, ? extends Collection<String>> limitsOfCase = resultOf(testCase).limits();
+            limitsOfCase.forEach((limit, facts) ->
+                    limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).addAll(facts));
         }
         return limits;
     }
@@ -219,6 +232,7 @@ public final class DesignColumn implements Column {
         return !runsOf(testCase).isIncomplete() && !stop.requested();
     }
 
+    /** Names the operations of the shortest run with this outcome. Empty if the case has no other outcome. */
     @Override
     public String describeRun(Litmus.Case testCase, Answer outcome) {
         if (resultOf(testCase).outcomes().size() == 1) {
@@ -232,6 +246,7 @@ public final class DesignColumn implements Column {
                 .orElse("");
     }
 
+    /** Such as "as Linux 6.12, the steps A, B", where A and B are the operations of one of the runs. */
     private static String describe(CaseResult.Runs tally) {
         String release = tally.release().isEmpty() ? "" : "as Linux " + tally.release() + ", ";
         return tally.witness().ops().stream()
@@ -244,7 +259,7 @@ public final class DesignColumn implements Column {
         return true;
     }
 
-    /** The table of the cases that have runs left. */
+    /** The table of all cases, except those whose runs were all left out by {@code assume} lines. */
     public OutcomeTable<DesignColumn> table() {
         return table(testCase -> true);
     }
@@ -282,12 +297,14 @@ public final class DesignColumn implements Column {
         }
         List<UnmetClaim> claims = ClaimCheck.unmetIn(table(), /* namesCases= */ true);
         if (cases.stream().anyMatch(hasGap)) {
-            List<Claim> brokenElsewhere = ClaimCheck.unmetIn(table(hasGap.negate()), /* namesCases= */ false).stream()
+            List<Claim> brokenOutsideGaps = ClaimCheck.unmetIn(table(hasGap.negate()), /* namesCases= */ false).stream()
                     .filter(DesignColumn::isRefuted)
                     .map(UnmetClaim::claim)
                     .toList();
-            claims.replaceAll(
-                    unmet -> isRefuted(unmet) && !brokenElsewhere.contains(unmet.claim()) ? unmet.inGap() : unmet);
+            claims.replaceAll(unmet -> {
+                boolean isBrokenOnlyInGaps = isRefuted(unmet) && !brokenOutsideGaps.contains(unmet.claim());
+                return isBrokenOnlyInGaps ? unmet.inGap() : unmet;
+            });
         }
         return claims.stream().map(OpenClaim::new).map(LitmusVerdicts::judge).toList();
     }
@@ -324,12 +341,14 @@ public final class DesignColumn implements Column {
 
     /** What the model could not run or tell, for the verdict. */
     private LitmusEvidence.ModelLimits modelLimits() {
+        // The reason of the first case that did not make all its runs.
         String runsLeftOut = null;
         for (CaseResult result : results.values()) {
             if (runsLeftOut == null) {
                 runsLeftOut = result.incomplete();
             }
         }
+        // The facts that are unknown because the model does not have them at all, and not because of a limit.
         List<String> lackedFacts = unknownFacts().stream()
                 .filter(name -> lacks(runnable.test(), name))
                 .filter(name -> limitsHiding(name, runnable.test().cases()).isEmpty())
@@ -347,11 +366,12 @@ public final class DesignColumn implements Column {
                 .toList();
     }
 
+    /** The number of runs in which {@code fail-nth} has made an allocation fail. */
     private long injectedRuns() {
         return results.values().stream().mapToLong(CaseResult::injectedRuns).sum();
     }
 
-    /** What the last line of a run says about the limits of this answer. */
+    /** Short phrases for the command's summary line, which say what these runs have left untested. */
     public List<String> caveats() {
         List<String> caveats = new ArrayList<>(runnable.caveats());
         if (!limitsMet().isEmpty()) {
@@ -359,8 +379,9 @@ public final class DesignColumn implements Column {
         } else if (!unknownFacts().isEmpty()) {
             caveats.add("some facts are unknown");
         }
-        if (injectedRuns() == 0
-                && runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL)) {
+        boolean asksForInjection =
+                runnable.test().cases().stream().anyMatch(testCase -> testCase.injected() != Program.NO_CALL);
+        if (asksForInjection && injectedRuns() == 0) {
             caveats.add("fail-nth injected no failure in a test");
         }
         return caveats;
@@ -391,7 +412,7 @@ public final class DesignColumn implements Column {
             statements.add("assume left out " + Phrases.count(filteredRuns, "run"));
         }
         for (List<Litmus.Case> family : Litmus.families(runnable.test().cases())) {
-            // A setting has had an effect if it had one after any of the choices.
+            // A note of a case says that a setting had no effect. It is shown only if the whole family has it.
             Set<String> common = new LinkedHashSet<>(resultOf(family.get(0)).notes());
             family.forEach(testCase -> common.retainAll(resultOf(testCase).notes()));
             statements.addAll(common);

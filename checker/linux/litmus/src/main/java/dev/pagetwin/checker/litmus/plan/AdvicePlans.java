@@ -46,7 +46,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Builds the {@link Plan}s of the calls that ask the kernel to reclaim, free, split, migrate, collapse or merge the
  * pages of a {@link Span}. Most are forms of madvise(2). {@link CallPlans} has dealt with holes and with VMAs that
- * refuse the advice. See {@link Plans} for the combinators.
+ * refuse the advice.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state:
+ *
+ * <ul>
+ *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
+ *   <li>{@code given} builds a plan from the state at that point.
+ *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
+ *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
+ *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
+ *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
+ *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ * </ul>
  */
 final class AdvicePlans {
     private AdvicePlans() {}
@@ -65,9 +78,9 @@ final class AdvicePlans {
      */
     static Plan pageoutHalves(Span span) {
         int half = span.len() / 2;
-        Plan halves = sequence(
-                new Span(span.mm(), span.va().plus(half), span.len() - half).whereMapped(AdvicePlans::pageout),
-                half == 0 ? DONE : new Span(span.mm(), span.va(), half).whereMapped(AdvicePlans::pageout));
+        Plan upper = new Span(span.mm(), span.va().plus(half), span.len() - half).whereMapped(AdvicePlans::pageout);
+        Plan lower = half == 0 ? DONE : new Span(span.mm(), span.va(), half).whereMapped(AdvicePlans::pageout);
+        Plan halves = sequence(upper, lower);
         return given(m -> {
             IdMap<Va, Vma> vmas = m.mm(span.mm()).vmas();
             boolean succeeds = span.pages().stream()
@@ -99,7 +112,7 @@ final class AdvicePlans {
                 return NEVER;
             }
             Plan free = take(new Batch.Free(span.mm(), va));
-            // Linux 7.3.8 passes over every PMD mapping of a shared folio, and 7.3.11 no longer does.
+            // Linux 7.3.8 skips a PMD mapping of a shared folio and 7.3.11 does not, so 7.3 may do either.
             Plan freeShared = byRelease(free, either(free, DONE));
             return m.mm(span.mm()).pmdMapped(va) && Rmap.of(m, pte.page()).isShared(m) ? freeShared : free;
         });
@@ -118,15 +131,16 @@ final class AdvicePlans {
                 && Rmap.of(m, head).isShared(m);
     }
 
-    /** Splits each large folio that lies only partly in the range, unless the kernel takes it for shared. */
+    /** Splits each large folio that lies only partly in the range, unless the kernel considers it shared. */
     private static Plan splitPartlyCovered(Span span) {
         return span.eachFolio(folio -> given(m -> {
-            Plan split = MigrationPlans.split(folio, 0);
+            Plan split = MigrationPlans.split(folio, /* order= */ 0);
             Plan keep = prefer(DONE, split);
+            Plan splitIfPossible = prefer(split, DONE);
             if (span.mapsWhole(m, folio)) {
                 return keep;
             }
-            return Rmap.of(m, folio).ifSeemsShared(keep, prefer(split, DONE));
+            return Rmap.of(m, folio).ifSeemsShared(keep, splitIfPossible);
         }));
     }
 
@@ -159,8 +173,8 @@ final class AdvicePlans {
 
     /** Splits each folio into folios of an order. Does nothing for order 1, which anonymous memory cannot have. */
     static Plan split(Span span, int order) {
-        boolean exists = order == 0 || order >= FolioSizes.LEAST_ORDER;
-        return exists ? span.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
+        boolean isValidOrder = order == 0 || order >= FolioSizes.LEAST_ORDER;
+        return isValidOrder ? span.eachFolio(folio -> prefer(MigrationPlans.split(folio, order), DONE)) : DONE;
     }
 
     /**
@@ -175,7 +189,7 @@ final class AdvicePlans {
     }
 
     /**
-     * Ends the call as unsupported if the model cannot tell whether Linux takes a folio for shared. Linux 7.3 tracks
+     * Ends the call as unsupported if the model cannot tell whether Linux considers a folio shared. Linux 7.3 tracks
      * only two processes for each large folio. Once a third has mapped it, the folio may seem shared when it no longer
      * is.
      */
@@ -184,7 +198,8 @@ final class AdvicePlans {
             boolean isInDoubt = m.pagesOf(folio).size() > 1
                     && choosing.mayHaveHadThreeProcesses(m, folio)
                     && !Rmap.of(m, folio).isShared(m);
-            return (isInDoubt ? lacks("the history of a large folio among three processes") : DONE).next(m, choosing);
+            Plan plan = isInDoubt ? lacks("the history of a large folio among three processes") : DONE;
+            return plan.next(m, choosing);
         };
     }
 
@@ -194,6 +209,7 @@ final class AdvicePlans {
      */
     static Plan collapse(Span span, FolioSizes sizes) {
         int order = sizes.pmd() ? sizes.order() : Bounds.MAX_ORDER;
+        // The addresses at which an aligned range of that order starts, and still ends inside the span.
         List<Va> starts = span.pages().stream()
                 .filter(va -> Bounds.aligned(va.index(), order, span.va().index() + span.len()))
                 .toList();
@@ -232,9 +248,9 @@ final class AdvicePlans {
     }
 
     /**
-     * The pages at which a collapse is tried to give up. Linux may give up at any page whose read from an asynchronous
-     * device has not ended. Each alternative costs an expensive run with a THP, so only the first and the last such
-     * page are tried.
+     * The pages at which the plan lets a collapse give up. Linux may give up at any page whose read from an
+     * asynchronous device has not ended. Each alternative costs an expensive run with a THP, so only the first and the
+     * last such page are tried.
      */
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> needingIo =
@@ -248,7 +264,8 @@ final class AdvicePlans {
         if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
             return null;
         }
-        return m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0 ? entry.slot() : null;
+        boolean needsRead = m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0;
+        return needsRead ? entry.slot() : null;
     }
 
     /** Reads a page into the swap cache, and does not map it. */
@@ -296,7 +313,10 @@ final class AdvicePlans {
                 })));
     }
 
-    /** The untagged pages of the range with the data of one address, including its own. */
+    /**
+     * The untagged pages of the range that have the same data as the page at {@code va}, including that page. Empty if
+     * that page is tagged.
+     */
     private static List<Pfn> equalPages(Machine m, Span span, Va va) {
         Page own = m.mappedContent(span.mm(), va);
         List<Pfn> equal = new ArrayList<>();

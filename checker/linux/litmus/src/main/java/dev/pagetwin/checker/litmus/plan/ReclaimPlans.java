@@ -45,7 +45,20 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Builds the {@link Plan}s of reclaim and swapoff. See {@link Plans} for the combinators.
+ * Builds the {@link Plan}s of reclaim and swapoff.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state:
+ *
+ * <ul>
+ *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
+ *   <li>{@code given} builds a plan from the state at that point.
+ *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
+ *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
+ *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
+ *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
+ *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ * </ul>
  *
  * <p>The model has no LRU lists. Where their order decides in Linux, a plan offers each possibility. The "executor" is
  * the program that makes a test's calls on a real kernel. Its own pages are in the same cgroup as the test's.
@@ -54,13 +67,13 @@ public final class ReclaimPlans {
     /** The most pages that the executor itself has in the cgroup. */
     private static final int EXECUTOR_PAGES = 32;
 
-    /** The same as {@link #EXECUTOR_PAGES}, if all smaller folio sizes are enabled. */
+    /** The same as {@link #EXECUTOR_PAGES} if all smaller folio sizes are enabled, so that its faults fill more. */
     private static final int EXECUTOR_PAGES_IN_FOLIOS = 160;
 
-    /** The time in which reclaim comes to every page of a litmus test, and its I/O ends. */
+    /** The time that reclaim needs to visit every page of a litmus test, and to finish its I/O. */
     private static final int THOROUGH_MICROSECONDS = 10_000;
 
-    /** The most folios that a short reclaim is tried both with and without. Each doubles the number of outcomes. */
+    /** The most doubtful folios (see {@link #reclaimAll}) that are explored. Each doubles the number of outcomes. */
     private static final int MOST_DOUBTFUL_FOLIOS = 3;
 
     private ReclaimPlans() {}
@@ -127,6 +140,7 @@ public final class ReclaimPlans {
             if (!Allocation.hasOneSlot(m) || m.anySlotInUse(SwapDeviceId.FIRST)) {
                 return DONE;
             }
+            // One alternative for each folio that could come first. A second visit finishes it, if one is needed.
             return either(m.folios().keys().stream()
                     .filter(folio -> !Rmap.of(m, folio).isMlocked(m))
                     .map(folio -> sequence(reclaim(folio), first(reclaim(folio), DONE)))
@@ -151,7 +165,7 @@ public final class ReclaimPlans {
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
         Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);
         Predicate<Machine> mayStayWhole = m -> mayEndBefore || m.folio(folio).cached() || m.folio(folio).lazyFree();
-        Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, 0));
+        Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, /* order= */ 0));
         return when(isPartlyMapped.and(mayStayWhole), either(split, DONE), split);
     }
 
@@ -179,12 +193,17 @@ public final class ReclaimPlans {
         if (!m.folio(folio).large() || m.folio(folio).cached()) {
             return whole;
         }
-        Plan inPieces = sequence(MigrationPlans.split(folio, 0), forEach(now -> m.pagesOf(folio), page -> first(reclaim(page), DONE)));
+        // The pages are listed from m, the state before the split, in which they still form one folio.
+        Plan reclaimEachPage = forEach(afterSplit -> m.pagesOf(folio), page -> first(reclaim(page), DONE));
+        Plan inPieces = sequence(MigrationPlans.split(folio, /* order= */ 0), reclaimEachPage);
         Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
-        return (now, choosing) -> (choosing.swapsLargeFolios() ? wholeUnlessQueued : inPieces).next(now, choosing);
+        return (now, choosing) -> {
+            Plan chosen = choosing.swapsLargeFolios() ? wholeUnlessQueued : inPieces;
+            return chosen.next(now, choosing);
+        };
     }
 
-    /** Tries to discard a folio after {@code MADV_FREE}. A write or a pin saves the folio. */
+    /** Tries to discard a folio after {@code MADV_FREE}. A folio that was written again, or is pinned, stays. */
     private static Plan reclaimLazyFree(Machine m, Pfn folio, Rmap rmap, Plan swapOut) {
         boolean isDirty = m.folio(folio).dirty() || rmap.hasDirtyPte(m);
         boolean stays = isDirty || m.pinsOfFolio(folio) > 0;
@@ -196,7 +215,7 @@ public final class ReclaimPlans {
     }
 
     /**
-     * Clears the PTEs of a lazyfree folio. The first dirty PTE ends the walk and saves the folio, but the clean PTEs
+     * Clears the PTEs of a lazyfree folio. The first dirty PTE ends the walk and keeps the folio, but the clean PTEs
      * that were cleared before it are gone.
      */
     private static Plan discard(Rmap rmap) {
@@ -210,17 +229,14 @@ public final class ReclaimPlans {
 
     /**
      * The address of the first dirty PTE in the batch that begins at {@code va}, or {@code va} if all are clean. Linux
-     * 7.3 clears consecutive PTEs of a folio in one VMA together, so one dirty PTE saves them all.
+     * 7.3 clears consecutive PTEs of a folio in one VMA together, so one dirty PTE keeps them all.
      */
     private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
         Pte.Present first = m.mm(mm).present(va);
         Span vma = Span.ofVma(m, mm, va);
         for (int i = 0; first != null && va.plus(i).isIn(vma.va(), vma.len()); i++) {
             Pte.Present pte = m.mm(mm).present(va.plus(i));
-            if (pte == null
-                    || !pte.page().equals(first.page().plus(i))
-                    || pte.prot() != first.prot()
-                    || !m.head(pte.page()).equals(m.head(first.page()))) {
+            if (pte == null || !continuesBatch(m, first, pte, i)) {
                 break;
             }
             if (pte.dirty()) {
@@ -228,6 +244,16 @@ public final class ReclaimPlans {
             }
         }
         return va;
+    }
+
+    /**
+     * Whether a PTE, which lies {@code distance} pages after {@code first}, maps the corresponding page of the same
+     * folio with the same protection.
+     */
+    private static boolean continuesBatch(Machine m, Pte.Present first, Pte.Present pte, int distance) {
+        return pte.page().equals(first.page().plus(distance))
+                && pte.prot() == first.prot()
+                && m.head(pte.page()).equals(m.head(first.page()));
     }
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
@@ -267,6 +293,7 @@ public final class ReclaimPlans {
      * again.
      */
     private static Plan writeAndFree(Pfn folio) {
+        // A folio of zeros needs no I/O, so reclaim can go on with it at once.
         Plan endOfIo = sequence(
                 take(new Reclaim.EndWriteback(folio)),
                 usuallyIf(m -> isZeroFilled(m, folio), take(new Reclaim.Isolate(folio))));
@@ -285,7 +312,7 @@ public final class ReclaimPlans {
                 .toArray(Plan[]::new));
     }
 
-    /** The call {@code swapoff}, which includes the swapon. */
+    /** The call {@code swapoff} of a litmus test: empties the swap device, turns it off, and turns it on again. */
     static Plan swapoff() {
         return sequence(
                 take(new Swapoff()),

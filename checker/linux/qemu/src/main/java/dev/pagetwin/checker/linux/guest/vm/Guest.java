@@ -52,7 +52,9 @@ final class Guest implements AutoCloseable {
     private final Process qemu;
     private final DataInputStream messages;
     private final Console console;
+    /** What the guest has reported during its boot and warm-up. */
     private final Trace boot = new Trace();
+    /** See {@link #lacking()}. */
     private @Nullable String lacking;
     /** Runs when a hook has stopped the guest for gdb. */
     private Runnable onWaitForGdb = () -> {};
@@ -121,8 +123,8 @@ final class Guest implements AutoCloseable {
         byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (halted) {
             halted = false;
-            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any.
-            // So restore twice: the first restore makes QEMU leave the usual CPU.
+            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any. So the
+            // snapshot is restored twice. The second restore then starts from the same CPU as in a run without a crash.
             send(request);
         }
         send(request);

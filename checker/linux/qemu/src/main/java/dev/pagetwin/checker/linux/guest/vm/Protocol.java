@@ -95,7 +95,9 @@ public final class Protocol {
     static final int EVENT_FRAMES = 6;
     /** The physical address at which the guest's RAM starts. */
     static final int RAM_BASE = 1 << 30;
+    /** Stands for the number of a call where there is none, as for a program that does not pause. */
     static final int NO_CALL = -1;
+    /** The most {@link Setting}s of a guest, and the sizes of the two fields of {@code struct setting}. */
     public static final int MAX_SETTINGS = 64;
     static final int SETTING_PATH_SIZE = 200;
     static final int SETTING_LINE_SIZE = 800;
@@ -111,6 +113,7 @@ public final class Protocol {
     private static final int REQUEST_INTS = 5;
 
     private static final Arg[] ARGS = Arg.values();
+    /** The size of an encoded call: its type, and a value for every {@link Arg}. */
     private static final int CALL_BYTES = Integer.BYTES * (1 + ARGS.length);
 
     /** The payloads of requests and messages, as C declares them. */
@@ -215,12 +218,17 @@ public final class Protocol {
         ACCESS,
         /** A call has returned: a {@link Trace.Completion}. */
         RESULT,
+        /** See {@link Trace#pageTables}. */
         PAGE_TABLES,
+        /** See {@link Trace#pageStates}. */
         PAGE_STATES,
+        /** A {@link Trace.Cost}. */
         COST,
         /** A {@link Trace.Point}. */
         POINT,
+        /** See {@link Trace#interrupt}. */
         INTERRUPT,
+        /** A {@link Footprint}: the kernel memory that a call has accessed. */
         FOOTPRINT,
         /** A piece of a file that was read, or of a program's output. */
         TEXT,
@@ -261,7 +269,9 @@ public final class Protocol {
         STORE,
         /** An invalid PTE was set to another invalid value, {@code now}. */
         PLACEHOLDER,
+        /** A TLB invalidation instruction. */
         TLBI,
+        /** A data synchronisation barrier, which waits for earlier TLBIs. */
         DSB,
         /** {@code now} has the length of the range in bytes, and {@code atomic} says whether reads are revoked too. */
         REVOKE,
@@ -300,11 +310,13 @@ public final class Protocol {
         return Arrays.copyOf(text.getBytes(StandardCharsets.US_ASCII), size);
     }
 
+    /** Encodes a request that has no calls and no path. */
     static byte[] request(Request type, int argument) {
         return request(type, 0, /* races= */ false, /* profile= */ false, argument, "")
                 .array();
     }
 
+    /** Encodes {@link Request#HOOKS}. */
     static byte[] hooks(Hooks hooks) {
         byte[] request = request(Request.HOOKS, hooks.call());
         int hookBytes = Integer.BYTES * (1 + 2 * hooks.points().size());
@@ -314,6 +326,7 @@ public final class Protocol {
         return bytes.array();
     }
 
+    /** Encodes the request to read a file of the guest. */
     static byte[] read(String path) {
         return request(Request.READ, 0, /* races= */ false, /* profile= */ false, 0, path)
                 .array();
@@ -325,6 +338,7 @@ public final class Protocol {
         int done = 0;
         do {
             int size = Math.min(content.length - done, MAX_CALLS * CALL_BYTES);
+            // The bytes travel in the space of calls, so their size is rounded up to whole calls.
             int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
             requests.add(request(Request.WRITE, calls, /* races= */ false, /* profile= */ false, size, path)
                     .put(content, done, size)

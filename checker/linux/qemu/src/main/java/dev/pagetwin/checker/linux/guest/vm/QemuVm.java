@@ -26,6 +26,7 @@ final class QemuVm implements Vm {
 
     /** A program that has paused after {@code calls} calls, and its trace so far. */
     private record Pause(Program program, int calls, Trace trace) {
+        /** Whether a program has the same setup, and starts with the calls that have already run. */
         boolean isContinuedBy(Program next) {
             return next.setup().equals(program.setup())
                     && next.uses(Arg.RACE) == program.uses(Arg.RACE)
@@ -54,10 +55,13 @@ final class QemuVm implements Vm {
     private static final State INITIAL = new State(null, new byte[0], null);
 
     private final VmConfig config;
+    /** Why this VM must boot again to return to a state; null if snapshots work. */
     private final @Nullable String slowBecause;
     private Guest guest;
+    /** The state that the guest is in. */
     private State state = INITIAL;
-    private State saved = INITIAL;
+    /** The state to which {@link #restore} returns. */
+    private State savedState = INITIAL;
 
     QemuVm(VmConfig config, Guest guest, @Nullable String slowBecause) {
         this.config = config;
@@ -130,32 +134,37 @@ final class QemuVm implements Vm {
 
     @Override
     public void reset() {
-        saved = INITIAL;
+        savedState = INITIAL;
         restore();
     }
 
     @Override
     public void save() {
-        if (slowBecause == null && state != saved && state != INITIAL) {
+        if (slowBecause == null && state != savedState && state != INITIAL) {
             guest.send(Protocol.request(Request.SAVE, Snapshot.POINT.ordinal()));
         }
-        saved = state;
+        savedState = state;
     }
 
     @Override
     public void restore() {
-        if (state == saved) {
+        if (state == savedState) {
             return;
         }
-        state = saved;
+        state = savedState;
         if (slowBecause == null) {
-            guest.restore(saved == INITIAL ? Snapshot.INITIAL : Snapshot.POINT);
+            guest.restore(savedState == INITIAL ? Snapshot.INITIAL : Snapshot.POINT);
             return;
         }
+        rebootAndReplay();
+    }
+
+    /** Reaches the saved state without a snapshot: boots again, and repeats the requests that led to it. */
+    private void rebootAndReplay() {
         guest.close();
         guest = initialState(config);
         List<byte[]> requests = new ArrayList<>();
-        for (State step = saved; step != null && step != INITIAL; step = step.before()) {
+        for (State step = savedState; step != null && step != INITIAL; step = step.before()) {
             requests.add(0, step.request());
         }
         requests.forEach(request -> guest.exchange(request, new Trace()));
@@ -204,6 +213,7 @@ final class QemuVm implements Vm {
         return end == calls;
     }
 
+    /** The trace to which a run of the program adds: an empty one, or a copy of that of the paused program. */
     private Trace traceSoFar(Program program) {
         Pause pause = state.pause();
         if (pause == null) {
@@ -247,6 +257,7 @@ final class QemuVm implements Vm {
         return guest.exchange(Protocol.request(Request.PROCEED, 0), new Trace());
     }
 
+    /** Sends a request that is not allowed while a program is paused. */
     private Trace betweenPrograms(byte[] request) {
         if (state.pause() != null) {
             throw new IllegalStateException("a program is paused");
@@ -254,6 +265,7 @@ final class QemuVm implements Vm {
         return exchange(request, new Trace());
     }
 
+    /** Sends a request and collects the answer. The request is recorded, so that the new state can be rebuilt. */
     private Trace exchange(byte[] request, Trace trace) {
         state = new State(state, request, null);
         return guest.exchange(request, trace);

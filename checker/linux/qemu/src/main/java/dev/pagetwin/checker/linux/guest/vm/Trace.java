@@ -23,6 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Everything that a guest has reported in reply to one request, such as running a program: the result of each call, the
  * page tables, the kernel code that ran, and the console output.
  *
+ * <p>The <em>executor</em> is pagetwin's program in the guest, which makes the calls. The <em>plugin</em> is pagetwin's
+ * code in QEMU, which watches the kernel from outside.
+ *
  * <p>{@link Guest} fills a trace by passing each message of the QEMU plugin to {@link #add}. Most data is kept by the
  * number of its call. Calls count from 1, and call 0 is the program's setup. A <em>step</em> is one call together with
  * those that race with it. A <em>profiled</em> run also records the moments at which each call could be preempted.
@@ -34,6 +37,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Trace {
     /** See {@link #interrupt}. */
     public static final int NO_INTERRUPT = -1;
+
+    /** Matches a character that is not printable ASCII. A broken kernel can send any bytes. */
+    private static final String UNPRINTABLE = "[^ -~]";
+
+    /** The same, but allows newlines and tabs. */
+    private static final String UNPRINTABLE_IN_LOG = "[^\n\t -~]";
 
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
     public enum End {
@@ -112,6 +121,7 @@ public final class Trace {
      */
     private record CoverageBatch(int call, long[] blocks) {}
 
+    // What the guest has reported about each call, by the call's number. The accessors below describe each map.
     private final Map<Integer, List<Observation.Access>> accesses = new HashMap<>();
     private final Map<Integer, Completion> completions = new HashMap<>();
     private final Map<Integer, long[]> pageTables = new HashMap<>();
@@ -121,13 +131,16 @@ public final class Trace {
     private final Map<Integer, long[]> pageStates = new HashMap<>();
     private final Map<Integer, Cost> costs = new HashMap<>();
     private final Map<Integer, StringBuilder> texts = new TreeMap<>();
+
     private final List<CoverageBatch> coverageBatches = new ArrayList<>();
     private final SortedMap<Integer, Long> refusedSettings = new TreeMap<>();
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
+    /** The records of the kernel log, by their sequence numbers. */
     private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
     private final List<Hooks.Entry> entries = new ArrayList<>();
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
+    /** The trace that this one continues; null if the program has not paused. */
     private @Nullable Trace earlier;
     /** The cached result of {@link #coverage()}. */
     private @Nullable BitSet coverage;
@@ -135,6 +148,7 @@ public final class Trace {
     private long waitStatus;
     private long instructions;
     private long instructionsBeforePause;
+    /** How many of {@link #coverageBatches} were copied from {@link #earlier}. */
     private int batchesBeforePause;
     private int firstCall;
     private int busyStates;
@@ -164,7 +178,7 @@ public final class Trace {
         console = earlier.console;
     }
 
-    /** The number that coverage gives to the kernel instruction at an address. */
+    /** The number that coverage gives to the kernel instruction at an address. An instruction has four bytes. */
     public static int instruction(long address) {
         return (int) ((address >>> 2) % Protocol.TEXT_INSTRUCTIONS);
     }
@@ -251,7 +265,7 @@ public final class Trace {
         BitSet executed = coverage;
         if (executed == null) {
             executed = new BitSet();
-            add(coverageBatches, executed);
+            markExecuted(coverageBatches, executed);
             coverage = executed;
         }
         return executed;
@@ -259,14 +273,16 @@ public final class Trace {
 
     /** Adds the kernel instructions that ran since the last pause to a set. Returns whether the set has grown. */
     public boolean addCoverageTo(BitSet executed) {
-        return add(sincePause(), executed);
+        return markExecuted(batchesSincePause(), executed);
     }
 
-    private static boolean add(List<CoverageBatch> batches, BitSet executed) {
+    /** Sets the bits of all instructions in the batches. Returns whether one of them was not set before. */
+    private static boolean markExecuted(List<CoverageBatch> batches, BitSet executed) {
         boolean added = false;
         for (CoverageBatch batch : batches) {
             for (long block : batch.blocks()) {
-                if (executed.nextClearBit(blockStart(block)) < blockEnd(block)) {
+                boolean hasNewInstruction = executed.nextClearBit(blockStart(block)) < blockEnd(block);
+                if (hasNewInstruction) {
                     executed.set(blockStart(block), blockEnd(block));
                     added = true;
                 }
@@ -275,7 +291,7 @@ public final class Trace {
         return added;
     }
 
-    private List<CoverageBatch> sincePause() {
+    private List<CoverageBatch> batchesSincePause() {
         return coverageBatches.subList(batchesBeforePause, coverageBatches.size());
     }
 
@@ -287,7 +303,7 @@ public final class Trace {
     /** Returns the outcomes of changed branches that first occurred in the calls {@code first} to {@code last}. */
     public List<Branch> branches(int first, int last) {
         List<Branch> branches = new ArrayList<>();
-        for (CoverageBatch batch : sincePause(first, last)) {
+        for (CoverageBatch batch : batchesSincePause(first, last)) {
             for (long block : batch.blocks()) {
                 if (blockLength(block) == 0) {
                     boolean taken = (block >>> Integer.SIZE) == Protocol.BRANCH_TAKEN;
@@ -298,7 +314,7 @@ public final class Trace {
         return branches;
     }
 
-    /** The same instructions as {@link #coverage}. */
+    /** The same instructions as {@link #coverage}, as an immutable set. */
     public Code code() {
         return Code.of(coverage());
     }
@@ -308,29 +324,29 @@ public final class Trace {
      * since the last pause may be left out.
      */
     public Code code(int first, int last) {
-        return Code.of(sincePause(first, last).stream()
+        return Code.of(batchesSincePause(first, last).stream()
                 .flatMapToLong(batch -> LongStream.of(batch.blocks()))
-                .map(block -> ((long) blockStart(block) << Integer.SIZE) | blockEnd(block))
+                .map(Trace::rangeOf)
                 .toArray());
     }
 
-    private List<CoverageBatch> sincePause(int first, int last) {
-        return sincePause().stream()
+    private List<CoverageBatch> batchesSincePause(int first, int last) {
+        return batchesSincePause().stream()
                 .filter(batch -> first <= batch.call() && batch.call() <= last)
                 .toList();
     }
 
-    /** The files that {@code observe} has read. */
+    /** The contents of the files that an {@code observe} call has read. */
     public String text(int call) {
         return String.valueOf(texts.getOrDefault(call, new StringBuilder()));
     }
 
-    /** A file that was read, or the kernel stack of a process that sleeps forever. */
+    /** All text that the guest has sent, such as a file's contents or the kernel stack of a process that hangs. */
     public String text() {
         return String.join("", texts.values());
     }
 
-    /** The return addresses of a kernel that spins forever. */
+    /** The return addresses on the kernel's stack after a stall; otherwise empty. */
     public long[] stack() {
         return stack.clone();
     }
@@ -349,6 +365,7 @@ public final class Trace {
         return List.copyOf(errors);
     }
 
+    /** The status, as from wait(2), of the process that has ended early. See {@link End#DIED}. */
     public long waitStatus() {
         return waitStatus;
     }
@@ -372,6 +389,7 @@ public final class Trace {
         return entries;
     }
 
+    /** Records how the request ended, and appends the console output during it. */
     void finish(End end, String console) {
         this.end = end;
         this.console += console;
@@ -419,17 +437,20 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
+            // Guest handles these itself, or they only pass between the executor and the plugin.
             case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
                 throw new IllegalArgumentException(type.name());
         }
     }
 
+    /** Decodes a {@code struct access}, and keeps it until its call returns. */
     private void addAccess(int call, ByteBuffer payload) {
         Observation.Fault fault = Observation.Fault.values()[payload.get()];
         Content content = Content.of(payload.array(), payload.position());
         accesses.computeIfAbsent(call, unused -> new ArrayList<>()).add(new Observation.Access(fault, content));
     }
 
+    /** Decodes a {@code struct result}. */
     private void addCompletion(int call, ByteBuffer payload) {
         Observation seen = new Observation(payload.getLong(), accesses.getOrDefault(call, List.of()));
         long startTime = payload.getLong();
@@ -443,13 +464,13 @@ public final class Trace {
     private void addError(ByteBuffer payload) {
         long result = payload.getLong();
         String request = StandardCharsets.ISO_8859_1.decode(payload).toString();
-        errors.add(new ExecutorError(request.replaceAll("[^ -~]", "?"), result));
+        errors.add(new ExecutorError(request.replaceAll(UNPRINTABLE, "?"), result));
     }
 
     private void addLogRecord(int call, ByteBuffer payload) {
         long sequence = payload.getLong();
         String text = StandardCharsets.ISO_8859_1.decode(payload).toString();
-        log.put(sequence, new Hooks.Logged(call, text.replaceAll("[^\n\t -~]", "?")));
+        log.put(sequence, new Hooks.Logged(call, text.replaceAll(UNPRINTABLE_IN_LOG, "?")));
     }
 
     private void addEntry(int call, ByteBuffer payload) {
@@ -465,6 +486,11 @@ public final class Trace {
     /** The first instruction of a {@code struct block}. */
     private static int blockStart(long block) {
         return (int) block & (Protocol.TEXT_INSTRUCTIONS - 1);
+    }
+
+    /** A block in the form that {@link Code} takes: its start in the upper half, and its end in the lower. */
+    private static long rangeOf(long block) {
+        return ((long) blockStart(block) << Integer.SIZE) | blockEnd(block);
     }
 
     private static int blockEnd(long block) {

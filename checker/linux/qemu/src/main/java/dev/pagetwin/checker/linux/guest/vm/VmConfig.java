@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param changedCode the instructions that the patch under test changes, numbered as by {@link Trace#instruction}
  * @param settings the files that the guest writes at boot, in this order; a kernel that refuses one still boots
  * @param layout where the plugin finds the kernel's data structures
- * @param footprints whether the plugin records footprints; the kernel boots the same either way
+ * @param footprints whether the plugin records the kernel memory that each call accesses (see {@link Footprint}); the
+ *     kernel boots the same either way
  */
 public record VmConfig(
         VmHost host,
@@ -54,7 +55,10 @@ public record VmConfig(
      */
     private record RamSize(int extraMegabytes, String parameters) {}
 
-    /** Indexed by the value of {@link Arg#RAM}. */
+    /**
+     * Indexed by the value of {@link Arg#RAM}: the usual size, room for a hibernation image on a RAM disk, and room for
+     * hugetlb pages.
+     */
     private static final List<RamSize> RAM_SIZES = List.of(
             new RamSize(0, ""),
             new RamSize(96, "hibernate=nocompress brd.rd_nr=2 brd.rd_size=" + (Protocol.IMAGE_MEGABYTES << 10) + " "),
@@ -113,7 +117,7 @@ public record VmConfig(
         return on(listening, image, initramfs).withParameters(parameters + " " + NO_FAST_PATHS);
     }
 
-    /** This guest with those settings of a program that are decided at boot. */
+    /** Returns this guest with the memory, CPUs and kernel parameters that a program's setup call asks for. */
     public VmConfig forSetup(Call setup) {
         RamSize ram = RAM_SIZES.get(setup.get(Arg.RAM));
         String accounting = setup.has(Arg.KMEM) ? BootParameters.forKmemAccounting(megabytes) : "";
@@ -135,6 +139,7 @@ public record VmConfig(
         return QemuVm.boot(forSetup(setup));
     }
 
+    /** Returns this guest with {@link #footprints} on, or null if the layout lacks what the plugin needs for them. */
     @Override
     public Vm.@Nullable Image recording() {
         if (!layout.missingForFootprints().isEmpty()) {
@@ -153,6 +158,7 @@ public record VmConfig(
                 /* footprints= */ true);
     }
 
+    /** If this guest is monitored but has no layout yet, returns it with the layout that is supplied. */
     @Override
     public Vm.Image readingState(Supplier<Layout> stockLayout) {
         return layout.equals(Layout.NONE) && monitored() ? withLayout(stockLayout.get()) : this;
