@@ -5,6 +5,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -27,7 +28,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,8 +44,13 @@ public abstract class ArchitectureRules {
     protected static final List<String> MODULES =
             List.of("common", "model", "design", "jqwik", "reviews", "cli", "spark", "bench");
 
+    private static final long MAX_CLASSES_PER_PACKAGE = 35;
+
     private static final String KERNEL_VIEW = "dev.pagetwin.impl.KernelView";
-    private static final String ABSTRACTION = "dev.pagetwin.checker.model.twin.state.Abstraction";
+
+    /** The abstraction function, and its parts for address spaces and for swap. */
+    private static final String ABSTRACTION = "dev[.]pagetwin[.]checker[.]model[.]twin[.]state[.](Mm|Swap)?Abstraction";
+
     private static final String CONTPTE_ABSTRACTION = "dev.pagetwin.checker.model.explore.core.ContpteStates";
 
     /**
@@ -91,6 +99,18 @@ public abstract class ArchitectureRules {
                 .check(CLASSES);
     }
 
+    /** A larger package has several subjects, and each should have its own. */
+    @Test
+    protected void noPackageIsCrowded() {
+        Map<String, Long> classesByPackage = CLASSES.stream()
+                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
+
+        assertThat(classesByPackage)
+                .isNotEmpty()
+                .allSatisfy((name, count) -> assertThat(count).as(name).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
+    }
+
     /** The formats of reports, in {@code common}, only read verdicts. */
     @Test
     protected void onlyTheTablesGiveVerdicts() {
@@ -136,7 +156,7 @@ public abstract class ArchitectureRules {
     protected void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()
                 .that(resideInAPackage("dev.pagetwin.checker..")
-                        .and(DescribedPredicate.not(within(ABSTRACTION).or(within(CONTPTE_ABSTRACTION)))))
+                        .and(DescribedPredicate.not(belongTo(nameMatching(ABSTRACTION)).or(within(CONTPTE_ABSTRACTION)))))
                 .should()
                 .dependOnClassesThat(within(KERNEL_VIEW))
                 .check(CLASSES);

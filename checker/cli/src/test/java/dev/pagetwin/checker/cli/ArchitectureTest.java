@@ -19,8 +19,6 @@ import org.junit.jupiter.api.Test;
 
 /** The dependencies between the packages of the first program. Maven enforces those between modules. */
 class ArchitectureTest extends ArchitectureRules {
-    private static final long MAX_CLASSES_PER_PACKAGE = 35;
-
     @Override
     protected List<Class<?>> verdictTables() {
         return List.of(ModelVerdicts.class);
@@ -133,17 +131,6 @@ class ArchitectureTest extends ArchitectureRules {
                 .orShould()
                 .beAssignableTo(ClassLoader.class)
                 .check(CLASSES);
-    }
-
-    @Test
-    void noPackageOfTheLockstepOrOfTheDesignModuleIsCrowded() throws IOException {
-        Map<Path, Long> classesByDirectory = sources(List.of("model", "design")).stream()
-                .filter(file -> file.toString().matches(".*/src/main/.*/checker/(model/twin|design)/.*"))
-                .collect(Collectors.groupingBy(Path::getParent, Collectors.counting()));
-        assertThat(classesByDirectory)
-                .isNotEmpty()
-                .allSatisfy((directory, count) ->
-                        assertThat(count).as(directory.toString()).isLessThanOrEqualTo(MAX_CLASSES_PER_PACKAGE));
     }
 
     @Test

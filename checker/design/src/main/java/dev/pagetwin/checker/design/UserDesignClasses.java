@@ -9,6 +9,7 @@ import java.util.List;
 
 /** The service through which the module {@code model} has a class loaded as a {@link UserDesign}. */
 public final class UserDesignClasses implements DesignClasses {
+    /** @throws DesignException if there is no such class, or it is not a design */
     @Override
     public Design load(String name, List<Path> classpath) throws DesignException {
         return UserDesign.load(name, classpath);
@@ -19,6 +20,7 @@ public final class UserDesignClasses implements DesignClasses {
         return ClassPath.pack(classpath);
     }
 
+    /** @throws IOException if the files cannot be written */
     @Override
     public List<Path> unpack(byte[] archive) throws IOException {
         return ClassPath.unpack(archive);

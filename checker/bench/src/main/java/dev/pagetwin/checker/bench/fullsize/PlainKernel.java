@@ -77,7 +77,7 @@ final class PlainKernel implements Side {
         Integer cached;
     }
 
-    /** By process, and then by address. The next two maps have the same keys. */
+    /** The VMAs by process, and then by address. The next two maps have the same keys. */
     private final Map<Integer, Map<Integer, Vma>> vmas = new HashMap<>();
     private final Map<Integer, Map<Integer, Entry>> pageTables = new HashMap<>();
     private final Map<Integer, Map<Integer, Integer>> pins = new HashMap<>();

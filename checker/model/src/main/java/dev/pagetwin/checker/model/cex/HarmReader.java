@@ -9,7 +9,7 @@ import dev.pagetwin.checker.model.twin.harm.Harm;
 
 /** Turns the sentence in the {@code harm} field of a counterexample file back into the {@link Harm} that wrote it. */
 public final class HarmReader {
-    /** Such as "A reads wrong tags at v0". The groups are the process, what it reads, and the virtual page. */
+    /** Matches "A reads wrong tags at v0". The groups are the process, what it reads, and the virtual page. */
     private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at v(0|[1-9][0-9]{0,3})");
 
     /** A process is named by a single capital letter. */
