@@ -151,7 +151,7 @@ final class AdiInC extends Adi {
                     instance.address("__global_base"),
                     instance.variablesEnd(),
                     heapBytes(),
-                    Heap.Links.TO_START);
+                    Heap.PointerTargets.TO_START);
             if (!reportsLeaks) {
                 heap.ignoreLeaks();
             }

@@ -21,16 +21,16 @@ import run.endive.runtime.Memory;
  *   <li>An allocation that was never reached is a leak.
  * </ol>
  *
- * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The odd {@link #BASE}
- * makes it unlikely that data is mistaken for a pointer. Such a mistake would corrupt the restored state, which the
- * search detects.
+ * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The unusual
+ * {@link #BASE} makes it unlikely that data is mistaken for a pointer. Such a mistake would corrupt the restored state,
+ * which the search detects.
  *
  * <p>A snapshot has these 64-bit words: the number of changed global words; for each of them, its offset in the high
  * half and its value in the low half; and for each allocation, its size in bytes followed by its contents.
  */
 final class Heap {
     /** Where a pointer that is stored in an allocation may point. A global may always point anywhere. */
-    enum Links {
+    enum PointerTargets {
         /** To any byte of an allocation, as with an embedded list head. */
         ANYWHERE,
 
@@ -54,12 +54,12 @@ final class Heap {
     private static final long LOW_HALF = 0xffffffffL;
 
     /** Poison for freed memory, to expose use after free. */
-    private static final byte FREED = 0x6b;
+    private static final byte POISON_BYTE = 0x6b;
 
     private final Memory memory;
     private final int globalsStart;
     private final byte[] globalsAtBoot;
-    private final Links links;
+    private final PointerTargets pointerTargets;
 
     /** For each chunk: the size in bytes of the allocation that starts there, or {@link #FREE} or {@link #INTERIOR}. */
     private final int[] sizeAt;
@@ -84,8 +84,8 @@ final class Heap {
      * @param globalsEnd their end address
      * @param bytes the heap size
      */
-    Heap(Memory memory, int globalsStart, int globalsEnd, int bytes, Links links) {
-        this.links = links;
+    Heap(Memory memory, int globalsStart, int globalsEnd, int bytes, PointerTargets pointerTargets) {
+        this.pointerTargets = pointerTargets;
         this.memory = memory;
         this.globalsStart = globalsStart;
         this.sizeAt = new int[bytes / CHUNK_BYTES];
@@ -128,14 +128,15 @@ final class Heap {
         chunksTouched = Math.max(chunksTouched, start + chunksFor(bytes));
     }
 
-    /** {@code kfree}. Returns the size of the block in bytes. */
+    /** {@code kfree}. Returns the size of the freed chunks in bytes. */
     int free(int address) {
         int start = chunkOf(address);
         if (start < 0 || !startsAllocation(start) || address != addressOf(start)) {
-            throw new Trap(start >= 0 && sizeAt[start] == FREE ? "double kfree" : "kfree of an invalid pointer");
+            boolean isAlreadyFree = start >= 0 && sizeAt[start] == FREE;
+            throw new Trap(isAlreadyFree ? "double kfree" : "kfree of an invalid pointer");
         }
         int end = start + chunksFor(sizeAt[start]);
-        memory.fill(FREED, addressOf(start), addressOf(end));
+        memory.fill(POISON_BYTE, addressOf(start), addressOf(end));
         Arrays.fill(sizeAt, start, end, FREE);
         liveAllocations--;
         return (end - start) * CHUNK_BYTES;
@@ -177,12 +178,12 @@ final class Heap {
         queueLength = 0;
         nextNewAddress = BASE;
         long[] snapshot = new long[16];
-        int length = 1;
+        int length = 1; // word 0 is filled in below, with the number of changed globals
         for (int offset = 0; offset < globalsAtBoot.length; offset += Integer.BYTES) {
             int value = memory.readInt(globalsStart + offset);
             if (value != bootWord(offset)) {
                 snapshot = withRoomFor(snapshot, length);
-                snapshot[length++] = pack(offset, relocate(value, Links.ANYWHERE));
+                snapshot[length++] = pack(offset, relocate(value, PointerTargets.ANYWHERE));
             }
         }
         snapshot[0] = length - 1;
@@ -190,6 +191,7 @@ final class Heap {
         for (int i = 0; i < queueLength; i++) {
             int start = queue[i];
             int bytes = sizeAt[start];
+            // Room for the size, the whole words, and a last partial word.
             snapshot = withRoomFor(snapshot, length + bytes / Long.BYTES + 2);
             snapshot[length++] = bytes;
             for (int offset = 0; offset < bytes; offset += Long.BYTES) {
@@ -200,32 +202,33 @@ final class Heap {
         }
         handleLeaks();
         return Arrays.copyOf(snapshot, length);
-        }
+    }
 
-        private static long pack(int high, int low) {
-            return ((long) high << Integer.SIZE) | (low & LOW_HALF);
-        }
+    private static long pack(int high, int low) {
+        return ((long) high << Integer.SIZE) | (low & LOW_HALF);
+    }
 
-        /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
-        private void handleLeaks() {
-            while (queueLength != liveAllocations) {
-                int lost = 0;
-                while (!startsAllocation(lost) || newAddressAt[lost] != 0) {
-                    lost++;
-                }
-                if (reportsLeaks) {
-                    throw new Trap(
-                            "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
-                }
-                free(addressOf(lost));
+    /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
+    private void handleLeaks() {
+        while (queueLength != liveAllocations) {
+            int lost = 0;
+            while (!startsAllocation(lost) || newAddressAt[lost] != 0) {
+                lost++;
             }
+            if (reportsLeaks) {
+                throw new Trap(
+                        "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
+            }
+            free(addressOf(lost));
         }
+    }
 
     /** Makes {@link #save} free an unreachable allocation, and not throw. */
     void ignoreLeaks() {
         reportsLeaks = false;
     }
 
+    /** Returns the array, or a larger copy if the array has no element at this index. */
     private static long[] withRoomFor(long[] array, int index) {
         return index < array.length ? array : Arrays.copyOf(array, 2 * index);
     }
@@ -246,16 +249,17 @@ final class Heap {
         int value = memory.readInt(addressOf(start) + offset);
         int excessBytes = offset + Integer.BYTES - allocationBytes;
         if (excessBytes <= 0) {
-            return relocate(value, links);
+            return relocate(value, pointerTargets);
         }
-        return value & (-1 >>> (Byte.SIZE * excessBytes));
+        int ownBytesMask = -1 >>> (Byte.SIZE * excessBytes);
+        return value & ownBytesMask;
     }
 
     /**
      * If the word is a pointer into an allocation, returns the value that it will have after {@link #load}, and queues
      * the allocation if it is new. Returns any other word unchanged.
      */
-    private int relocate(int word, Links allowed) {
+    private int relocate(int word, PointerTargets allowed) {
         int chunk = chunkOf(word);
         if (chunk < 0 || sizeAt[chunk] == FREE) {
             return word;
@@ -264,7 +268,7 @@ final class Heap {
             chunk--;
         }
         int offset = word - addressOf(chunk);
-        if (offset >= sizeAt[chunk] || (offset > 0 && allowed == Links.TO_START)) {
+        if (offset >= sizeAt[chunk] || (offset > 0 && allowed == PointerTargets.TO_START)) {
             return word;
         }
         if (newAddressAt[chunk] == 0) {

@@ -193,7 +193,7 @@ final class TagCalls {
                 sandbox.address("__global_base"),
                 sandbox.variablesEnd(),
                 heapBytes(env.geometry()),
-                Heap.Links.ANYWHERE);
+                Heap.PointerTargets.ANYWHERE);
     }
 
     /**

@@ -14,13 +14,13 @@ class HeapTest {
 
     private final Memory memory = new ByteArrayMemory(new MemoryLimits(4, 4));
 
-    private Heap heap(Heap.Links links) {
+    private Heap heap(Heap.PointerTargets links) {
         return new Heap(memory, GLOBAL, GLOBAL + Integer.BYTES, BYTES, links);
     }
 
     @Test
     void fullHeapReusesFreedMemoryAndZeroesIt() {
-        Heap heap = heap(Heap.Links.ANYWHERE);
+        Heap heap = heap(Heap.PointerTargets.ANYWHERE);
         int block = heap.alloc(BYTES);
         assertThat(heap.alloc(1)).isZero();
         heap.free(block);
@@ -31,7 +31,7 @@ class HeapTest {
 
     @Test
     void rejectsInvalidAndDoubleFrees() {
-        Heap heap = heap(Heap.Links.ANYWHERE);
+        Heap heap = heap(Heap.PointerTargets.ANYWHERE);
         int block = heap.alloc(32);
         assertThatThrownBy(() -> heap.free(block + 4)).hasMessage("kfree of an invalid pointer");
         heap.free(block);
@@ -40,7 +40,7 @@ class HeapTest {
 
     @Test
     void reportsUnreachableAllocation() {
-        Heap heap = heap(Heap.Links.ANYWHERE);
+        Heap heap = heap(Heap.PointerTargets.ANYWHERE);
         memory.writeI32(GLOBAL, heap.alloc(16));
         heap.alloc(24);
         assertThatThrownBy(heap::save).hasMessageContaining("24 bytes is leaked");
@@ -48,7 +48,7 @@ class HeapTest {
 
     @Test
     void snapshotRelocatesInteriorPointers() {
-        Heap heap = heap(Heap.Links.ANYWHERE);
+        Heap heap = heap(Heap.PointerTargets.ANYWHERE);
         int child = heap.alloc(16);
         int parent = heap.alloc(16);
         memory.writeI32(GLOBAL, parent);
@@ -65,7 +65,7 @@ class HeapTest {
 
     @Test
     void snapshotKeepsTagsThatLookLikeAnInteriorPointer() {
-        Heap heap = heap(Heap.Links.TO_START);
+        Heap heap = heap(Heap.PointerTargets.TO_START);
         int buffer = heap.alloc(16);
         int descriptor = heap.alloc(16);
         int tags = buffer + 4;
@@ -82,7 +82,7 @@ class HeapTest {
 
     @Test
     void aRollbackKeepsTagsThatLookLikeAPointer() {
-        Heap heap = heap(Heap.Links.ANYWHERE);
+        Heap heap = heap(Heap.PointerTargets.ANYWHERE);
         int gap = heap.alloc(16);
         int tags = heap.alloc(16);
         heap.free(gap);

@@ -33,6 +33,10 @@ import java.util.stream.Stream;
  *   <li>The races are checked, to see that they can run on a real kernel.
  * </ol>
  *
+ * <p>The specification <em>defines</em> a call if it can predict what the call does in that state. The <em>setup</em>
+ * is the test's line of settings. An {@code any} line stands for arbitrary calls, which are chosen later: here it has a
+ * placeholder call. A call with {@code race=N} races with the next N calls, which run in a second thread.
+ *
  * <p>A mistake is reported as {@link BadInput}, with its line and column.
  */
 final class CaseBuilder {
@@ -45,8 +49,10 @@ final class CaseBuilder {
     private static final int REMEDY_DISTANCE = 20;
 
     private final List<LitmusWord> setupLine;
+    /** The words of each line that has a call. */
     private final List<List<LitmusWord>> callLines;
     private final Map<String, String> values;
+    /** Computes size expressions, such as {@code 2*cont}. */
     private final Sizes sizes;
     private final Set<Integer> anyLines;
     private final Set<String> usedVariables = new HashSet<>();
@@ -124,20 +130,25 @@ final class CaseBuilder {
         Memory memory = Memory.initial(setup);
         List<Call> checked = new ArrayList<>();
         for (int i = 0; i < written.size(); i++) {
-            Call call = anyLines.contains(i) ? written.get(i).with(Arg.MM, firstLiveProcess(memory, i)) : written.get(i);
-            checkArguments(call, i, memory);
-            Call expecting = memory.unchecked() || call.has(Arg.ERROR) ? call : Errors.expecting(memory, call);
-            Memory after = new Step(expecting.with(Arg.RACE, 0)).predict(memory);
-            if (after == null) {
-                throw undefinedCallError(lineOf(i), new Program(memory.setup(), checked).then(List.of(call)));
+            Call call = written.get(i);
+            if (anyLines.contains(i)) {
+                call = call.with(Arg.MM, firstLiveProcess(memory, i));
             }
-            checked.add(expecting);
+            checkArguments(call, i, memory);
+            boolean needsExpectedError = !memory.unchecked() && !call.has(Arg.ERROR);
+            Call withError = needsExpectedError ? Errors.expecting(memory, call) : call;
+            Memory after = new Step(withError.with(Arg.RACE, 0)).predict(memory);
+            if (after == null) {
+                Program upToHere = new Program(memory.setup(), checked).then(List.of(call));
+                throw undefinedCallError(lineOf(i), upToHere);
+            }
+            checked.add(withError);
             memory = after;
         }
         return new Program(setup, checked);
     }
 
-    /** A process for the placeholder of an {@code any} line, since A may have exited. */
+    /** The process in which the placeholder of an {@code any} line runs. That is the first one that has not exited. */
     private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
@@ -145,6 +156,7 @@ final class CaseBuilder {
                 .orElseThrow(() -> lineOf(index).mistake("any needs a process, and the last one has exited"));
     }
 
+    /** Checks that a call's arguments fit each other and the state. Each text completes the message "expected ...". */
     private void checkArguments(Call call, int index, Memory memory) {
         LitmusWord line = lineOf(index);
         line.expect(call.type() != CallType.SETUP, "a call such as mmap");
@@ -174,8 +186,8 @@ final class CaseBuilder {
         for (int i = last; i >= Math.max(0, last - REMEDY_DISTANCE); i--) {
             int index = i;
             String where = index == last ? "" : " in line " + lineOf(index).line();
-            for (String argument :
-                    definingArguments(program.calls().get(index), edited -> program.with(index, old -> edited))) {
+            Function<Call, Program> replacingCall = edited -> program.with(index, old -> edited);
+            for (String argument : definingArguments(program.calls().get(index), replacingCall)) {
                 remedies.add(argument + where);
             }
         }
@@ -201,7 +213,7 @@ final class CaseBuilder {
             }
             for (String value : arg.words()) {
                 Program edited = programWith.apply(call.with(arg, value));
-                if (Limits.consistent(edited.setup()) && edited.equals(edited.defined())) {
+                if (Limits.consistent(edited.setup()) && isFullyDefined(edited)) {
                     arguments.add(arg.text() + "=" + value);
                     break;
                 }
@@ -210,6 +222,11 @@ final class CaseBuilder {
         return arguments;
     }
 
+    private static boolean isFullyDefined(Program program) {
+        return program.equals(program.defined());
+    }
+
+    /** Checks that a real kernel can run each race. A step is one call, together with those that race with it. */
     private void checkRaces(Program program) {
         int first = 0;
         for (Step step : program.steps()) {
@@ -224,7 +241,7 @@ final class CaseBuilder {
                 line.expect(!call.has(Arg.RESUME) || inSecondThread, "resume= on a call of the second thread");
                 line.expect(
                         !call.has(Arg.RESUME_FLUSH)
-                                || inSecondThread && program.setup().has(Arg.CPUS),
+                                || (inSecondThread && program.setup().has(Arg.CPUS)),
                         "resume-flush= on a call of the second thread, after setup cpus=2");
             }
             if (step.race() && Variant.runnable(program.first(end)) == null) {
@@ -276,16 +293,17 @@ final class CaseBuilder {
 
     /** An argument with a number in place of a size such as {@code 2*cont}. */
     private String withComputedSize(String argument) {
-        String name = argument.substring(0, argument.indexOf('=') + 1);
-        String value = argument.substring(name.length());
-        return name
-                + switch (name) {
-                    case "" -> value;
-                    case "order=", "hugetlb=" -> sizes.order(value);
-                    default -> sizes.pages(value);
-                };
+        String prefix = argument.substring(0, argument.indexOf('=') + 1); // such as "len=", or empty without a "="
+        String value = argument.substring(prefix.length());
+        String computed = switch (prefix) {
+            case "" -> value;
+            case "order=", "hugetlb=" -> sizes.order(value);
+            default -> sizes.pages(value);
+        };
+        return prefix + computed;
     }
 
+    /** A word's text with each variable replaced by its value. Records the variables as used. */
     private String withVariablesReplaced(LitmusWord word) {
         return VARIABLE.matcher(word.text()).replaceAll(found -> {
             String variable = found.group().substring(1);
@@ -298,6 +316,7 @@ final class CaseBuilder {
         });
     }
 
+    /** The whole line of the call with this index, for error messages. */
     private LitmusWord lineOf(int call) {
         return LitmusWord.join(callLines.get(call));
     }

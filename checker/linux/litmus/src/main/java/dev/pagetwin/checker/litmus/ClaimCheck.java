@@ -15,9 +15,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * kernel or design and, if a patch is tested, from the unpatched base. A case that breaks the claim on the base too is
  * not blamed on the patch.
  *
- * <p>A <em>family</em> is a set of cases that differ only in their choice of calls for {@code any}. An {@code exists}
- * claim needs just one <em>witness</em> in each family: a case with a run that matches it. The cases that no witness
- * has settled are <em>open</em>.
+ * <p>A <em>case</em> is the test's program for one value of each variable. The <em>outcome</em> ({@link Answer}) of a
+ * run consists of <em>facts</em>, such as a call's result. A {@link Column} has the runs of one kernel or design. A
+ * claim <em>covers</em> the cases that it is about. An {@code assume} claim states what the test needs in order to be
+ * meaningful, so a case that misses it is not held to the other claims.
+ *
+ * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in the
+ * calls chosen for such lines. An {@code exists} claim needs just one <em>witness</em> in each family: a case with a
+ * run that matches it. The cases that no witness has settled are <em>open</em>.
  *
  * @param namesCases whether a message says for which values the claim does not hold
  */
@@ -61,7 +66,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         }
         List<Litmus.Case> broken = breakingCases(tested);
         if (!broken.isEmpty()) {
-            return base == null ? failsUnlessLeftOut(broken, tested) : compareWithBase(broken, tested, base);
+            return base == null ? judgeWithoutBase(broken, tested) : judgeAgainstBase(broken, tested, base);
         }
         for (Fact fact : claim.facts()) {
             List<Litmus.Case> unknown = openCases(tested).stream()
@@ -102,35 +107,37 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
      * The result for broken cases when there is no base. An {@code exists} is not certain to be broken in a family in
      * which some choices of {@code any} could not run, since one of those may be its witness.
      */
-    private UnmetClaim failsUnlessLeftOut(List<Litmus.Case> broken, Column tested) {
-        List<Litmus.Case> certain = broken.stream()
-                .filter(testCase ->
-                        claim.kind() != Claim.Kind.EXISTS || !test.partial().contains(testCase.values()))
-                .toList();
-        return certain.isEmpty()
+    private UnmetClaim judgeWithoutBase(List<Litmus.Case> broken, Column tested) {
+        List<Litmus.Case> certainlyBroken = broken.stream().filter(testCase -> !mayHaveSkippedWitness(testCase)).toList();
+        return certainlyBroken.isEmpty()
                 ? notHolding(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
-                : brokenIn(certain, tested, releaseRemark(certain, tested));
+                : brokenIn(certainlyBroken, tested, releaseRemark(certainlyBroken, tested));
+    }
+
+    /** Whether the claim is an {@code exists}, and some cases of this case's family could not run. */
+    private boolean mayHaveSkippedWitness(Litmus.Case testCase) {
+        return claim.kind() == Claim.Kind.EXISTS && test.partial().contains(testCase.values());
     }
 
     /** A remark for the message if the model breaks the claim only as one release of Linux. Otherwise empty. */
     private String releaseRemark(List<Litmus.Case> broken, Column tested) {
-        List<String> holding = new ArrayList<>(tested.releases());
+        List<String> releasesThatHold = new ArrayList<>(tested.releases());
         for (Litmus.Case testCase : broken) {
-            holding.removeIf(release -> {
+            releasesThatHold.removeIf(release -> {
                 List<Answer> outcomes = tested.runsOf(testCase).outcomesOn(release);
                 return outcomes.isEmpty() || !claim.isKnownIn(outcomes) || !claim.holds(testCase, outcomes);
             });
         }
-        if (holding.isEmpty()) {
+        if (releasesThatHold.isEmpty()) {
             return "";
         }
         List<String> breaking = new ArrayList<>(tested.releases());
-        breaking.removeAll(holding);
-        return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", holding);
+        breaking.removeAll(releasesThatHold);
+        return " as Linux " + String.join(" and ", breaking) + "; it does as " + String.join(" and ", releasesThatHold);
     }
 
     /** The result for broken cases when there is a base. Only the cases that the base does not break count. */
-    private UnmetClaim compareWithBase(List<Litmus.Case> broken, Column tested, Column base) {
+    private UnmetClaim judgeAgainstBase(List<Litmus.Case> broken, Column tested, Column base) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
@@ -145,7 +152,6 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
      * single run can.
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, Column tested, String remark) {
-
         Litmus.Case first = cases.get(0);
         for (Map.Entry<Answer, CaseRuns.Tally> runs :
                 tested.runsOf(first).tallies().entrySet()) {
@@ -162,19 +168,22 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
      * in the run's program may differ from that in the file.
      */
     private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
-        int call = claim.facts().stream()
-                .mapToInt(fact -> run.variant().numbers().get(testCase.choice().placeOf(fact.call())))
+        List<Integer> numbersInRun = run.variant().numbers();
+        int lastCall = claim.facts().stream()
+                .map(fact -> testCase.choice().placeOf(fact.call()))
+                .mapToInt(numbersInRun::get)
                 .max()
                 .orElse(0);
-        return new BreakingRun(run.program(), call, Math.max(0, run.variant().preempted()));
+        return new BreakingRun(run.program(), lastCall, Math.max(0, run.variant().preempted()));
     }
 
-    /** Stricter than not breaking the claim, which is also true of a case that is not judged. */
+    /** Whether all runs of a case are complete, know the claim's facts, and bear the claim out. */
     private boolean isShownToHold(Litmus.Case testCase, Column column) {
         List<Answer> outcomes = column.runsOf(testCase).outcomes();
         return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
     }
 
+    /** The result for a claim that does not hold in these cases. {@code remark} is appended to its message. */
     private UnmetClaim notHolding(Cause cause, List<Litmus.Case> cases, String remark, @Nullable BreakingRun run) {
         String values = "";
         if (namesCases) {
@@ -184,6 +193,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return new UnmetClaim(test, claim, cause, message, run);
     }
 
+    /** The result for a claim about which the runs say too little. */
     private UnmetClaim unjudged(Cause cause, String message) {
         return new UnmetClaim(test, claim, cause, message, null);
     }
@@ -197,7 +207,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
      * also holds for {@code assume}, which then only selects the choices of interest.
      */
     private boolean needsOneWitness() {
-        return claim.kind() == Claim.Kind.EXISTS || claim.kind() == Claim.Kind.ASSUME && test.hasAny();
+        return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAny());
     }
 
     /** The outcomes of a case in which all facts of the claim are known. */
@@ -238,7 +248,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 String run = knownOutcomes(testCase, column).stream()
                         .filter(outcome -> claim.holds(testCase, List.of(outcome)))
                         .map(outcome -> column.describeRun(testCase, outcome))
-                        .min(Comparator.comparingInt(text -> text.split(" ").length))
+                        .min(Comparator.comparingInt(ClaimCheck::countWords))
                         .orElseThrow();
                 String witness = Stream.of(test.describe(List.of(testCase)), run)
                         .filter(part -> !part.isEmpty())
@@ -248,6 +258,10 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
             }
         }
         return null;
+    }
+
+    private static int countWords(String text) {
+        return text.split(" ").length;
     }
 
     /**
@@ -265,6 +279,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return breaking;
     }
 
+    /** Whether all runs of a family are complete, and know all facts of the claim. */
     private boolean isFullyKnown(List<Litmus.Case> family, Column column) {
         return family.stream().allMatch(testCase -> column.isComplete(testCase) && claim.isKnownIn(column.runsOf(testCase).outcomes()));
     }
@@ -278,6 +293,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
     }
 
+    /** Whether the outcomes of a case bear out each {@code assume} line that applies to its values. */
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.isWithin(other.limits()))

@@ -22,12 +22,21 @@ import java.util.stream.Collectors;
  * A table with the outcomes of one litmus test on several designs and kernels side by side, one column for each. Unlike
  * in an {@link OutcomeTable}, no column is the base of another, and their page sizes may differ.
  *
+ * <p>A <em>case</em> is the test's program for one value of each variable. The <em>outcome</em> ({@link Answer}) of a
+ * run consists of <em>facts</em>, such as a call's result or a tag that was read. Each row counts the runs with one
+ * outcome.
+ *
  * <p>A design is an implementation that runs on pagetwin's model. A <em>gap</em> is an outcome that a real kernel shows
  * and the model's reference design does not allow: the model is then wrong or incomplete. The model and the kernels do
  * not know the same facts, so facts that only some columns know are <em>hidden</em> from the table.
  */
 public final class JointTable {
-    private record HeadedColumn(String heading, OutcomeTable<?> table) {}
+    private record HeadedColumn(String heading, OutcomeTable<?> table) {
+        /** The runs of this column's design or kernel. */
+        Column tested() {
+            return table.tested();
+        }
+    }
 
     private final List<HeadedColumn> columns = new ArrayList<>();
 
@@ -39,7 +48,7 @@ public final class JointTable {
     /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
         columns.add(new HeadedColumn(heading, table));
-        columns.sort(Comparator.comparing(column -> !column.table.tested().isModel()));
+        columns.sort(Comparator.comparing(column -> !column.tested().isModel()));
     }
 
     public boolean isEmpty() {
@@ -57,12 +66,12 @@ public final class JointTable {
             if (column.table.test().pageSize() != pageSize) {
                 continue;
             }
-            Column kernel = column.table.tested();
+            Column kernel = column.tested();
             for (Litmus.Case testCase : column.table.test().cases()) {
-                List<Answer> ofReference =
+                List<Answer> allowedOutcomes =
                         allowed.apply(testCase, kernel.releases().get(0));
                 for (Answer outcome : kernel.runsOf(testCase).outcomes()) {
-                    Set<Fact> differences = outcome.differencesFromClosest(ofReference);
+                    Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                     if (!differences.isEmpty()) {
                         gaps.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
                                 .put(outcome, differences);
@@ -107,7 +116,7 @@ public final class JointTable {
         Litmus test = test();
         Set<Fact> hidden = hiddenFacts(test);
         List<String> lines = new ArrayList<>(test.questionLines());
-        lines.addAll(text(test, hidden).lines());
+        lines.addAll(renderer(test, hidden).lines());
         if (hasGaps()) {
             String names = gapFacts().stream()
                     .map(fact -> test.labels().get(fact.call()) + ":" + fact.name())
@@ -126,24 +135,24 @@ public final class JointTable {
     /** The table for JSON and HTML. */
     public OutcomeRows forReports() {
         Litmus test = test();
-        return text(test, hiddenFacts(test)).forReports();
+        return renderer(test, hiddenFacts(test)).forReports();
     }
 
-    /**
-     * The renderer of the table without the hidden facts. The runs without those facts are computed once for each case.
-     */
-    private OutcomeText text(Litmus test, Set<Fact> hidden) {
-        Map<Object, List<CaseRuns>> narrowed = new HashMap<>();
-        Function<Litmus.Case, List<CaseRuns>> shownRuns = testCase -> narrowed.computeIfAbsent(
+    /** Creates the renderer of the table, without the hidden facts. */
+    private OutcomeText renderer(Litmus test, Set<Fact> hidden) {
+        // A cache by the key of a case: its runs in each column, without the hidden facts.
+        Map<Object, List<CaseRuns>> shownRunsByCase = new HashMap<>();
+        Function<Litmus.Case, List<CaseRuns>> shownRuns = testCase -> shownRunsByCase.computeIfAbsent(
                 testCase.key(),
                 key -> runsOf(testCase).stream()
                         .map(runs -> runs.without(hidden))
                         .toList());
         Map<OutcomeTable.Row, List<Litmus.Case>> rows =
-                OutcomeTable.rows(test, shownRuns, (testCase, outcome) -> side(testCase, outcome, hidden));
+                OutcomeTable.rows(test, shownRuns, (testCase, outcome) -> remarkFor(testCase, outcome, hidden));
         return new OutcomeText(test, columns.stream().map(HeadedColumn::heading).toList(), shownRuns, rows);
     }
 
+    /** All facts in which a gap differs from the model, sorted by call and name. */
     private Set<Fact> gapFacts() {
         Set<Fact> facts = new TreeSet<>(Comparator.comparingInt(Fact::call).thenComparing(Fact::name));
         gaps.values().forEach(ofCase -> ofCase.values().forEach(facts::addAll));
@@ -151,7 +160,7 @@ public final class JointTable {
     }
 
     /** The remark that a row of the table gets. */
-    private OutcomeTable.Side side(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
+    private OutcomeTable.Side remarkFor(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         boolean isGap = gaps.getOrDefault(testCase.key(), Map.of()).keySet().stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
         if (isGap) {
@@ -204,7 +213,7 @@ public final class JointTable {
 
     /** Whether any column is a design. Designs are sorted first. */
     private boolean hasDesign() {
-        return columns.get(0).table.tested().isModel();
+        return columns.get(0).tested().isModel();
     }
 
     /**
@@ -213,11 +222,13 @@ public final class JointTable {
      */
     private boolean isAnsweredByAll(Litmus.Case testCase) {
         for (HeadedColumn headed : columns) {
-            Column column = headed.table.tested();
+            Column column = headed.tested();
             CaseRuns runs = column.runsOf(testCase);
             boolean designFailed = column.isModel() && runs.failed() > 0;
-            if (!designFailed
-                    && (!column.isComplete(testCase) || runs.outcomes().isEmpty())) {
+            if (designFailed) {
+                continue;
+            }
+            if (!column.isComplete(testCase) || runs.outcomes().isEmpty()) {
                 return false;
             }
         }
@@ -228,7 +239,7 @@ public final class JointTable {
     private boolean differs(Litmus.Case testCase, Set<Fact> hidden) {
         for (HeadedColumn first : columns) {
             for (HeadedColumn second : columns) {
-                if (hasOutcomeMissingFrom(testCase, first.table.tested(), second.table.tested(), hidden)) {
+                if (hasOutcomeMissingFrom(testCase, first.tested(), second.tested(), hidden)) {
                     return true;
                 }
             }
@@ -239,6 +250,7 @@ public final class JointTable {
     /** Whether {@code column} has an outcome of a case that {@code other} does not have. */
     private boolean hasOutcomeMissingFrom(Litmus.Case testCase, Column column, Column other, Set<Fact> hidden) {
         for (Answer outcome : comparableOutcomes(testCase, column, other)) {
+            // With a design in the table, an unknown fact matches any value. Kernels alone must match exactly.
             Predicate<Answer> same = hasDesign() ? outcome.without(hidden)::agreesWith : outcome::equals;
             if (comparableOutcomes(testCase, other, column).stream().noneMatch(same)) {
                 return true;
@@ -254,18 +266,21 @@ public final class JointTable {
     private static List<Answer> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
         String release = other.releases().get(0);
         CaseRuns runs = column.runsOf(testCase);
-        return !other.isModel() && column.releases().contains(release) ? runs.outcomesOn(release) : runs.outcomes();
+        boolean followsKernelsRelease = !other.isModel() && column.releases().contains(release);
+        return followsKernelsRelease ? runs.outcomesOn(release) : runs.outcomes();
     }
 
+    /** The outcomes of a case in all columns together. */
     private List<Answer> outcomesOf(Litmus.Case testCase) {
         return runsOf(testCase).stream()
                 .flatMap(runs -> runs.outcomes().stream())
                 .toList();
     }
 
+    /** The runs of a case in each column. */
     private List<CaseRuns> runsOf(Litmus.Case testCase) {
         return columns.stream()
-                .map(column -> column.table.tested().runsOf(testCase))
+                .map(column -> column.tested().runsOf(testCase))
                 .toList();
     }
 

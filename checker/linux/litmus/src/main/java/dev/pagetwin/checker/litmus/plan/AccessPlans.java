@@ -41,7 +41,12 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Builds the {@link Plan} of a call that reads, writes or populates pages. See {@link Plans} for the combinators.
+ * Builds the {@link Plan} of a call that reads, writes or populates pages.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state. {@code take} runs an operation, and {@code attempt}
+ * does so only if its guard allows it. {@code given} builds a plan from the state at that point. {@code first} runs the
+ * first plan that can run, and {@code either} explores all of them. {@code show} adds a value to the call's outcome.
  *
  * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults
  * until the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
@@ -62,6 +67,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
             CallType.PTRACE_PEEK,
             CallType.PTRACE_POKE);
 
+    /** Reports that an access has succeeded. */
     private static final Plan NO_SIGNAL = show(Remark.Kind.SIGNAL, "none");
 
     /** The page faults of one access. After a failed allocation the fault is taken again. */
@@ -83,7 +89,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     }
 
     /** What a refused read reports: its signal, and no value of the given kind. */
-    private Function<String, Plan> signalWithout(Remark.Kind kind) {
+    private Function<String, Plan> signalAndNo(Remark.Kind kind) {
         return signalName -> sequence(signal(signalName), show(kind, Remark.NOTHING));
     }
 
@@ -92,7 +98,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return span.eachPage(va -> forEach(m -> granules, granule -> readGranule(va, granule)));
     }
 
-    /** A load and an {@code ldg}. Each of the two may fault. */
+    /** A load of data, and then of the tag with the instruction {@code ldg}. Each of the two may fault. */
     private Plan readGranule(Va va, int granule) {
         Plan noData = show(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
@@ -101,20 +107,21 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return faults.thenAccess(sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
     }
 
+    /** A load from the first page, which shows the data that it has read. */
     Plan load() {
-        return readFaults(span.va()).thenAccess(loadData(span.va()), signalWithout(Remark.Kind.DATA));
+        return readFaults(span.va()).thenAccess(loadData(span.va()), signalAndNo(Remark.Kind.DATA));
     }
 
     /** A load through a read-only pin, which needs an exclusive page. */
     Plan pinnedLoad() {
         FaultPlans faults = readFaults(span.va());
-        return faults.thenAccess(sequence(faults.unshare(), load()), signalWithout(Remark.Kind.DATA));
+        return faults.thenAccess(sequence(faults.unshare(), load()), signalAndNo(Remark.Kind.DATA));
     }
 
     /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
         return readFaults(span.va())
-                .thenAccess(sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalWithout(Remark.Kind.TAG));
+                .thenAccess(sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalAndNo(Remark.Kind.TAG));
     }
 
     /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
@@ -130,14 +137,15 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     Plan peek() {
         Plan peek =
                 sequence(NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
-        return readFaults(span.va()).thenAccess(peek, signalWithout(Remark.Kind.TAG));
+        return readFaults(span.va()).thenAccess(peek, signalAndNo(Remark.Kind.TAG));
     }
 
+    /** Loads from a page whose faults are over, shows the data, and marks the PTE as accessed. */
     private Plan loadData(Va va) {
         return sequence(NO_SIGNAL, takeAndShow(Remark.Kind.DATA, new Load(span.mm(), va)), touch(va));
     }
 
-    /** Without {@code PROT_MTE} every tag reads as 0. */
+    /** Loads a tag from a page whose faults are over, and shows it. Without {@code PROT_MTE} every tag reads as 0. */
     private Plan loadTag(Va va, int granule) {
         return sequence(
                 first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)), touch(va));
@@ -145,8 +153,11 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** Takes an operation that reads a value, and reports that value. */
     private static Plan takeAndShow(Remark.Kind kind, Op op) {
-        return given(m -> sequence(
-                op.apply(m).result() instanceof Result.Value read ? show(kind, read.value()) : DONE, take(op)));
+        return given(m -> {
+            // Applying the operation only previews its result, since machines are immutable.
+            Plan showValue = op.apply(m).result() instanceof Result.Value read ? show(kind, read.value()) : DONE;
+            return sequence(showValue, take(op));
+        });
     }
 
     /** Sets the PTE's access flag, if it is not set yet. */
@@ -156,6 +167,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
                 attempt(new Age.Touch(span.mm(), va)));
     }
 
+    /** A store to each page. */
     Plan store() {
         return span.eachPage(va ->
                 writeFaults(va).thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
@@ -177,13 +189,18 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         if (granule == call.get(Arg.GRANULE) + call.get(Arg.GRANULES)) {
             return NO_SIGNAL;
         }
-        Op stg = new Stg(span.mm(), va, granule, call.written(va.index() - call.va(), granule));
+        Op stg = new Stg(span.mm(), va, granule, valueWritten(va, granule));
         return writeFaults(va).thenAccess(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
+    }
+
+    /** The byte or tag that the call writes to one granule of a page. */
+    private int valueWritten(Va va, int granule) {
+        return call.written(va.index() - call.va(), granule);
     }
 
     /** The model's data value for what the call writes to a page. */
     int data(Va va) {
-        return CallPlans.dataValue(call.written(va.index() - call.va(), call.get(Arg.GRANULE)));
+        return CallPlans.dataValue(valueWritten(va, call.get(Arg.GRANULE)));
     }
 
     /** {@code PTRACE_POKEMTETAGS}. */
@@ -192,14 +209,17 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Plan access = sequence(NO_SIGNAL, take(poke), take(new Ptrace.Finish(span.mm())));
         // Linux forces the write to a read-only VMA, which the model cannot do.
         Predicate<Machine> isMapped = m -> m.mm(span.mm()).vmas().has(span.va());
-        return writeFaults(span.va()).thenAccess(access, signalName -> when(isMapped, lacks("ptrace.poke without write permission"), signal(signalName)));
+        Function<String, Plan> onRefusal =
+                signalName -> when(isMapped, lacks("ptrace.poke without write permission"), signal(signalName));
+        return writeFaults(span.va()).thenAccess(access, onRefusal);
     }
 
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
         return span.untilHole(part -> part.eachPage(va -> {
             FaultPlans faults = new FaultPlans(span.mm(), va, write, sizes, returns("ENOMEM"));
-            return faults.thenAccess(write ? touchForWrite(va) : DONE, signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL"));
+            Function<String, Plan> onRefusal = signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL");
+            return faults.thenAccess(write ? touchForWrite(va) : DONE, onRefusal);
         }));
     }
 
@@ -239,6 +259,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return given(before -> sequence(mprotect, given(after -> populateNewlyWritable(before, after))));
     }
 
+    /** Either does nothing, or write-faults the locked private pages that an mprotect has made writable. */
     private Plan populateNewlyWritable(Machine before, Machine after) {
         List<Va> pages = span.pages().stream()
                 .filter(va -> isLockedPrivate(before, va, /* writable= */ false))
@@ -264,8 +285,10 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         });
         // The fault marks a cached page as accessed. If the page was referenced before, it then waits in a per-CPU
         // batch for its activation. It cannot be migrated from there, so the call may return EBUSY.
-        return given(m -> readFaults(span.va())
-                .thenAccess(isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline, signalName -> returns("EFAULT")));
+        return given(m -> {
+            Plan afterFaults = isCachedAndUnmapped(m) ? either(offline, returns("EBUSY")) : offline;
+            return readFaults(span.va()).thenAccess(afterFaults, signalName -> returns("EFAULT"));
+        });
     }
 
     /** Whether the page is in the page cache or the swap cache, and this process has no PTE that maps it. */

@@ -49,15 +49,17 @@ public final class Compatibility {
      * failure on, two kernels may rightly differ. Under a memory limit, no call can be compared.
      */
     public static int comparableCalls(Program program) {
+        if (program.setup().has(Arg.LIMIT)) {
+            return 0;
+        }
         return (int) program.calls().stream()
-                .takeWhile(call -> !program.setup().has(Arg.LIMIT))
                 .takeWhile(call -> !call.has(Arg.RACE) && !call.has(Arg.KILL) && !call.has(Arg.FAIL_NTH))
                 .count();
     }
 
     /**
-     * Compares two runs of a program up to their first difference. After an allowed one the two are in different
-     * states, and only a read of a poisoned frame still counts.
+     * Compares two runs of a program up to their first difference. After an acceptable difference the two kernels are
+     * in different states. From then on, the only regression is to read a poisoned frame without an error.
      *
      * @param base an observation for each call that completed, with 0 in the granules and fields that it does not read
      * @return the regression, with its call counted from 0 and the base's value as the allowed one; or null
@@ -68,6 +70,14 @@ public final class Compatibility {
         return first != null ? first : MemoryFailure.silentRead(program, base, patched, calls);
     }
 
+    /** The value on the base, where the patched kernel has {@code difference.found()}. */
+    private static long baseValue(Mismatch difference) {
+        return difference.allowed().get(0);
+    }
+
+    /**
+     * Finds the first difference in the first {@code calls} calls. Returns null if it is acceptable, or none exists.
+     */
     private static @Nullable Violation judgeFirstDifference(Program program, List<Observation> base, List<Observation> patched, int calls) {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
@@ -76,14 +86,20 @@ public final class Compatibility {
                 continue;
             }
             if (dropsRefusal(call, difference)) {
-                String refusal = difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(difference.allowed().get(0)) : "";
+                String refusal = difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(baseValue(difference)) : "";
                 return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal).inCall(i);
             }
-            if (reportsPolicy(call, difference)) {
+            if (differsOnlyInPageCount(call, difference)) {
                 continue;
             }
             Program soFar = program.first(i + 1);
-            boolean allowed = difference.kind() == Kind.WRONG_RESULT ? allowsResult(soFar, call, difference) : allowsAccess(soFar, patched, base.get(i).pages().get(difference.page()), difference);
+            boolean allowed;
+            if (difference.kind() == Kind.WRONG_RESULT) {
+                allowed = allowsResult(soFar, call, difference);
+            } else {
+                Observation.Access onBase = base.get(i).pages().get(difference.page());
+                allowed = allowsAccess(soFar, patched, onBase, difference);
+            }
             if (allowed || MemoryFailure.isReportedLoss(soFar, call, difference)) {
                 return null;
             }
@@ -98,18 +114,18 @@ public final class Compatibility {
             return false;
         }
         return switch (difference.kind()) {
-            case WRONG_RESULT -> difference.allowed().get(0) < 0 && difference.found() >= 0;
+            case WRONG_RESULT -> baseValue(difference) < 0 && difference.found() >= 0;
             case WRONG_FAULT -> difference.found() == Fault.NONE.ordinal();
             default -> false;
         };
     }
 
     /** Whether two results differ only in how many pages the kernel has chosen to move or to keep. */
-    private static boolean reportsPolicy(Call call, Mismatch result) {
+    private static boolean differsOnlyInPageCount(Call call, Mismatch result) {
         if (result.found() < 0) {
             return false;
         }
-        boolean countsPages = call.type() == CallType.INSPECT && result.allowed().get(0) >= 0;
+        boolean countsPages = call.type() == CallType.INSPECT && baseValue(result) >= 0;
         return call.type() == CallType.MIGRATE || (countsPages && !isShortRead(call, result));
     }
 
@@ -125,7 +141,7 @@ public final class Compatibility {
     public static boolean isShortRead(Call call, Mismatch result) {
         return readsPagemap(call)
                 && result.found() >= 0
-                && result.found() < result.allowed().get(0);
+                && result.found() < baseValue(result);
     }
 
     /**
@@ -141,7 +157,7 @@ public final class Compatibility {
      * of zeros exists, and whether a folio can be split.
      */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
-        if (result.allowed().get(0) < 0 || result.found() >= 0) {
+        if (baseValue(result) < 0 || result.found() >= 0) {
             return !isShortRead(call, result);
         }
         List<String> errors = switch (call.type()) {
@@ -180,6 +196,7 @@ public final class Compatibility {
                 return zeroPage;
             }
         }
+        // Replays the patched kernel's run on the specification, without the settings that it does not model.
         Call checkedSetup = program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0);
         SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
         for (int i = 0; i < program.calls().size(); i++) {
@@ -207,27 +224,30 @@ public final class Compatibility {
             return false;
         }
         Range page = last.range().page(difference.page());
-        boolean discardable =
+        boolean mayBeDiscarded =
                 mayHaveAffected(program, page, call -> call.type() == CallType.FREE || call.is(Arg.MAP, "droppable"));
         if (difference.kind() != Kind.WRONG_FAULT) {
-            List<Long> values = List.of(difference.found(), difference.allowed().get(0));
-            boolean filled = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
+            List<Long> values = List.of(difference.found(), baseValue(difference));
+            boolean readsHandlersData = program.setup().has(Arg.HANDLER) && values.contains((long) Content.COPIED);
             boolean readsZero = values.contains(0L);
-            // One kernel reads what the handler has filled in, or zeros, where the other has kept or lacked the page.
-            return discardable ? (filled || readsZero) : (filled && readsZero);
+            // A discarded page reads as zeros, or as the handler fills it, whatever the other kernel has kept. Any
+            // other page can only differ in that one kernel has a page of zeros, and the other has let the handler fill
+            // it.
+            return mayBeDiscarded ? (readsHandlersData || readsZero) : (readsHandlersData && readsZero);
         }
-        boolean mayBeMissing = discardable
+        boolean mayBeMissing = mayBeDiscarded
                 || onBase.content().equals(Content.ZERO)
                 || mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
         return switch (Fault.values()[(int) difference.found()]) {
             case SIGBUS ->
                 mayBeMissing && mayUserfault(program, page) && !program.setup().has(Arg.HANDLER);
             case ERROR -> mayBeMissing && mayUserfault(program, page);
-            case TAG_CHECK -> discardable;
+            case TAG_CHECK -> mayBeDiscarded;
             case NONE, SIGSEGV -> false;
         };
     }
 
+    /** Whether these pages may be registered with a userfaultfd. */
     private static boolean mayUserfault(Program program, Range pages) {
         return mayHaveAffected(program, pages, call -> call.type() == CallType.UFFD_REGISTER);
     }
@@ -237,23 +257,26 @@ public final class Compatibility {
      * moved or grown to there.
      */
     static boolean mayHaveAffected(Program program, Range pages, Predicate<Call> wanted) {
-        BitSet reached = new BitSet();
+        BitSet affected = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {
+                // A VMA that grows down may reach any lower page, and a wide call reaches beyond its own range.
                 int start = program.uses(Arg.GROWSDOWN) ? 0 : call.va();
                 int end = call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end();
-                reached.set(start, end);
+                affected.set(start, end);
             } else if (call.type().takes(Arg.TO)
-                    && !reached.get(call.va(), call.range().end()).isEmpty()) {
-                reached.set(call.get(Arg.TO), call.destination().end());
+                    && !affected.get(call.va(), call.range().end()).isEmpty()) {
+                // A call such as mremap carries affected pages to its destination.
+                affected.set(call.get(Arg.TO), call.destination().end());
             }
         }
-        return !reached.get(pages.va(), pages.end()).isEmpty();
+        return !affected.get(pages.va(), pages.end()).isEmpty();
     }
 
+    /** Describes a regression for the report. */
     private static String message(Call call, Mismatch value) {
         if (isShortRead(call, value)) {
-            return "read " + value.found() + " entries, and " + value.allowed().get(0) + " on the base";
+            return "read " + value.found() + " entries, and " + baseValue(value) + " on the base";
         }
         String page = "page " + (call.va() + call.get(Arg.OFF) + value.page());
         return switch (value.kind()) {
@@ -262,7 +285,7 @@ public final class Compatibility {
                 page + ": got " + Violation.text(Fault.values()[(int) value.found()]) + ", and no fault on the base";
             default ->
                 page + ", granule " + value.granule() + ": read " + value.found() + ", and "
-                        + value.allowed().get(0) + " on the base";
+                        + baseValue(value) + " on the base";
         };
     }
 }
