@@ -6,7 +6,6 @@ import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
-import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.JudgedStep;
 import dev.pagetwin.checker.model.twin.Observer;
@@ -21,26 +20,19 @@ import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
-import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.TakenStep;
-import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.eclipse.collections.impl.list.mutable.primitive.IntArrayList;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
@@ -56,7 +48,7 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *       they were rejected too and changed nothing.
  *   <li>It takes each allowed operation on both sides, compares them, and emits the successor.
  *   <li>It takes variants of the operation: with each allocation failing in turn, and with an access of another CPU
- *       racing at each PTE read and write.
+ *       racing at each PTE read and write (see {@link RacedSteps}).
  *   <li>It checks that the state can make progress, unless {@link Descent} has proven that.
  * </ol>
  *
@@ -64,48 +56,47 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * accept goes to the full {@link StepChecker}, which either describes the failure or, when comparing by refinement,
  * finds that the design has made another choice that is also allowed.
  *
+ * <p>The base class holds the <em>loaded state</em>, the one being expanded, in {@code machine} and {@code depth}. Its
+ * field {@code variant} is the variant being taken, or null for the plain operation.
+ *
  * <p>A <em>monitor</em> is a property of the hardware events of one step, such as PTE writes and TLB flushes. A value
  * named {@code monitorsMet} has one bit for each monitor whose precondition held, or is {@link QuickChecks#WRONG} if
  * the step was not accepted.
  */
 final class PairExpander extends MachineExpander {
-    /** The size at which {@link #monitorsOfSafeChanges} is emptied. */
-    private static final int MAX_REMEMBERED_CHANGES = 1 << 15;
-
-    private static final int TAGS_PER_WORD = 16;
-    
     private final Design design;
     private final Kernel kernel;
+
+    /** The checker's view of {@link #kernel}, through which steps are run and states are read. */
     private final Implementation impl;
     private final QuickChecks quick;
-    private final Oracle oracleOfChecker = new Oracle();
     private final StepChecker checker;
+
+    /** Evaluates the properties for {@link #checker}, and remembers which monitors its last step has met. */
+    private final Oracle oracleOfChecker = new Oracle();
+
+    private final PairSymmetry symmetry;
+
+    // The state at boot, of the specification and of the implementation.
     private final Machine startMachine;
     private final Snapshot startSnapshot;
 
     /** For each action, the ordinal of its rejection in the loaded state, or {@link QuickChecks#ENABLED}. */
     private final int[] rejections;
 
-    /** The length of the design's saved state at boot, when it holds no saved tags. */
-    private final int bootDesignWords;
-
-    /** The words that one slot's saved tags add to the design's saved state. */
-    private final int wordsPerSavedTags;
-
     /** Whether the design may choose otherwise than the specification, as long as the choice is a safe one. */
     private final boolean allowsRefinement;
 
+    /** Whether the preset lets another CPU race with the PTE accesses of a step. */
     private final boolean hasRaces;
-
-    /** The {@link IdKinds} that a design with declared symmetry stores, or null if it declares none. */
-    private final @Nullable BitSet storedIds;
 
     /** Whether a racing load can set the access flag of a PTE, which it does only in a preset with aging. */
     private final boolean loadsSetFlags;
 
     /** The buffer for the encoding of a successor. */
-    private long[] words = new long[64];
+    private long[] successorWords = new long[64];
 
+    /** The implementation's half of the loaded state. */
     private Snapshot loadedSnapshot;
 
     /** Whether the kernel may have left the loaded state, and must be restored before the next step. */
@@ -123,20 +114,17 @@ final class PairExpander extends MachineExpander {
      */
     private @Nullable Machine stateRefusedByQuickChecks;
 
-    /**
-     * The changes (see {@link #describeLastChange}) that are known to be safe for lockless readers such as fast GUP,
-     * each with the monitors that the readers met. The same change occurs in many states, and is raced only once.
-     */
+    /** The cache of {@link RacedSteps}, which lasts for the whole search. */
     private final Map<LongArrayList, Integer> monitorsOfSafeChanges = new HashMap<>();
 
-    /** The design's part of the loaded state, if there are races. */
+    /** The design's part of the loaded state, for {@link #describeLastChange}. Set only if there are races. */
     private long[] designBefore = {};
 
     /** @param storedIds the {@link IdKinds} that a design with declared symmetry stores, or null if it declares none */
     PairExpander(
             Question question, ActionTable actionTable, Design design, @Nullable BitSet storedIds, CheckedStateCache checkedStates) {
         super(question, actionTable, checkedStates);
-        this.storedIds = storedIds;
+
         Bounds bounds = question.preset().bounds();
         this.design = design;
         this.kernel = design.boot(bounds);
@@ -149,8 +137,7 @@ final class PairExpander extends MachineExpander {
         this.checker = new StepChecker(impl, allowsRefinement ? Compare.REFINEMENT : Compare.STATE, oracleOfChecker);
         this.startSnapshot = kernel.snapshot();
         this.rejections = new int[actionTable.size()];
-        this.bootDesignWords = kernel.designState().save().length;
-        this.wordsPerSavedTags = 1 + (bounds.granules() + TAGS_PER_WORD - 1) / TAGS_PER_WORD;
+        this.symmetry = new PairSymmetry(bounds, kernel, impl, storedIds);
         this.loadedSnapshot = startSnapshot;
         this.hasRaces = question.preset().hasRaces();
         this.loadsSetFlags = question.preset().isOn("age");
@@ -195,11 +182,12 @@ final class PairExpander extends MachineExpander {
                     List.of(
                             "the design's state differs after it was saved and loaded; check its save and load, or give it these methods"));
         }
-        boolean checksEveryState = question.compare() == Compare.PROGRESS;
-        if (checksEveryState) {
+        boolean alwaysChecksProgress = question.compare() == Compare.PROGRESS;
+        if (alwaysChecksProgress) {
             checkProgress(sink);
         }
-        if (depth == question.depth()) {
+        boolean isAtDepthLimit = depth == question.depth();
+        if (isAtDepthLimit) {
             sink.count(CoverageCounters.CUT);
             return;
         }
@@ -207,9 +195,22 @@ final class PairExpander extends MachineExpander {
             designBefore = kernel.designState().save();
         }
         descent.begin(machine, sink);
-        if (!actionTable.rejectsAlike(quick, machine, rejections) || !kernel.isAt(loadedSnapshot)) {
+        // This call also fills in the array of rejections.
+        boolean rejectsAlike = actionTable.rejectsAlike(quick, machine, rejections);
+        if (!rejectsAlike || !kernel.isAt(loadedSnapshot)) {
             checkEachRejection(sink);
         }
+        takeEnabledActions(sink);
+        if (!alwaysChecksProgress && !descent.isFound()) {
+            checkProgress(sink);
+        }
+        if (stuck) {
+            sink.count(CoverageCounters.STUCK);
+        }
+    }
+
+    /** Takes each action that the specification allows, and counts the rejections of the others. */
+    private void takeEnabledActions(Sink sink) {
         needsRestore = false;
         stuck = true;
         for (int action = 0; action < rejections.length; action++) {
@@ -223,12 +224,6 @@ final class PairExpander extends MachineExpander {
                 sink.count(CoverageCounters.rejection(actionTable.kind(action), rejections[action]));
             }
         }
-        if (!checksEveryState && !descent.isFound()) {
-            checkProgress(sink);
-        }
-        if (stuck) {
-            sink.count(CoverageCounters.STUCK);
-        }
     }
 
     /** Counts those of the design's own conditions that hold in the loaded state. The search must reach each. */
@@ -241,7 +236,7 @@ final class PairExpander extends MachineExpander {
             counter++;
         }
     }
-    
+
     @Override
     @Nullable
     Stall stall() {
@@ -254,23 +249,30 @@ final class PairExpander extends MachineExpander {
      * not reject alike, or that changes its state.
      */
     private void checkEachRejection(Sink sink) {
-        boolean found = false;
+        boolean foundMismatch = false;
         for (int action = 0; action < rejections.length; action++) {
             kernel.restore(loadedSnapshot);
             Rejection rejection = actionTable.op(action).guard(machine);
             rejections[action] = rejection == null ? QuickChecks.ENABLED : rejection.ordinal();
-            if (rejection != null && (!quick.isRejected(actionTable.op(action), rejection) || !kernel.isAt(loadedSnapshot))) {
-                found = true;
+            if (rejection != null && !isRejectedWithoutEffect(action, rejection)) {
+                foundMismatch = true;
                 judgeInFull(action, sink);
             }
         }
-        if (!found) {
+        if (!foundMismatch) {
             throw design.notRepeated();
         }
         kernel.restore(loadedSnapshot);
     }
 
-    /** Takes a step that the specification allows. */
+    private boolean isRejectedWithoutEffect(int action, Rejection expected) {
+        return quick.isRejected(actionTable.op(action), expected) && kernel.isAt(loadedSnapshot);
+    }
+
+    /**
+     * Takes an allowed action, or its current variant, on both sides, and emits the successor or reports the failure.
+     * Then takes it again with races, if it has any.
+     */
     private void step(int action, Sink sink) {
         if (needsRestore) {
             kernel.restore(loadedSnapshot);
@@ -295,7 +297,7 @@ final class PairExpander extends MachineExpander {
             }
         }
         if (change != null) {
-            stepWithRaces(action, races, change, sink);
+            new RacedSteps(this, action, monitorsOfSafeChanges, sink).takeAll(races, change, loadsSetFlags);
         }
     }
 
@@ -316,6 +318,7 @@ final class PairExpander extends MachineExpander {
             if (!allowsRefinement && succeedsInSpecification(failsFromNth)) {
                 break;
             }
+            // The action itself fails from the first allocation on, and has been taken already.
             if (nth > 1) {
                 variant = failsFromNth;
                 step(action, sink);
@@ -332,7 +335,7 @@ final class PairExpander extends MachineExpander {
     private boolean succeedsInSpecification(Op op) {
         return op.step(machine).result().equals(Result.OK);
     }
-    
+
     /** Runs a variant of the action on the implementation, only to count the allocations that it attempts. */
     private int allocationsIn(int action, Op save) {
         kernel.restore(loadedSnapshot);
@@ -341,10 +344,7 @@ final class PairExpander extends MachineExpander {
         return impl.allocations();
     }
 
-    // ---- races
-    
-    /** What a run with a racing access has done: its result, the bit that hardware set, and the state after it. */
-    private record RaceEffect(Result result, HardwareEvent.Marked mark, Snapshot state) {}
+    // ---- what RacedSteps needs
 
     /** Encodes what a lockless reader could see of the last step: its writes, and the design's state before it. */
     private LongArrayList describeLastChange() {
@@ -354,99 +354,33 @@ final class PairExpander extends MachineExpander {
         return change;
     }
 
-    /** Takes the step again with each race at each moment. All of them count as the step's own action. */
-    private void stepWithRaces(int action, Set<PteRace> races, LongArrayList change, Sink sink) {
-        List<PteRace> readers = new ArrayList<>();
-        for (PteRace race : races) {
-            if (!race.isPossible(machine)) {
-                continue;
-            }
-            if (race.access() == RacingAccess.GUP) {
-                readers.add(race);
-            } else if (race.access() == RacingAccess.STORE || loadsSetFlags) {
-                Set<RaceEffect> outcomes = new HashSet<>();
-                atEachMoment(action, race, (op, run) -> judgeAccess(action, op, race, run, outcomes, sink));
-            }
-        }
-        // The cache key also covers the number of readers and the kind of operation, packed into one word.
-        change.add(Ops.KINDS.size() * readers.size() + actionTable.kind(action));
-        Integer cached = monitorsOfSafeChanges.get(change);
-        int monitorsMet = cached == null ? judgeReaders(action, readers, change, sink) : cached;
-        countMonitors(monitorsMet, sink);
+    /** Makes a raced operation the current variant, and runs it on the implementation from the loaded state. */
+    QuickChecks.Race runRacedVariant(Raced op) {
+        variant = op;
+        kernel.restore(loadedSnapshot);
+        return quick.race(op, machine);
     }
 
-    /**
-     * Runs an action with the race before its first PTE write, then before its second, and so on until the operation
-     * ends before the race. Then does the same for its PTE reads. Passes each run to {@code judgeRun}.
-     */
-    private void atEachMoment(int action, PteRace race, BiConsumer<Raced, QuickChecks.Race> judgeRun) {
-        for (boolean beforeWrite : List.of(true, false)) {
-            boolean overlapped = true;
-            for (int number = 1; overlapped; number++) {
-                Raced op = new Raced(actionTable.op(action), race.at(beforeWrite, number));
-                variant = op;
-                kernel.restore(loadedSnapshot);
-                QuickChecks.Race run = quick.race(op, machine);
-                judgeRun.accept(op, run);
-                overlapped = run.overlapped();
-            }
-        }
+    /** Returns to the action's own operation after {@link #runRacedVariant}. */
+    void endRacedVariants() {
         variant = null;
         needsRestore = true;
     }
 
-    /**
-     * Judges a run in which a load or store has raced, and emits its successor. A run is skipped if the access set no
-     * bit in a PTE, or if an earlier run had the same effect. Otherwise it must match one of the outcomes that the
-     * specification allows for this race.
-     */
-    private void judgeAccess(
-            int action, Raced op, PteRace race, QuickChecks.Race run, Set<RaceEffect> outcomes, Sink sink) {
-        HardwareEvent.Marked mark = run.mark();
-        if (run.monitorsMet() != QuickChecks.WRONG) {
-            if (mark == null || !outcomes.add(new RaceEffect(run.result(), mark, kernel.snapshot(loadedSnapshot)))) {
-                return;
-            }
-            for (Outcome allowed : race.outcomes(machine, mark.contiguous(), op::apply)) {
-                if (allowed.result().equals(run.result()) && emitIfBothAgree(action, allowed, sink)) {
-                    countMonitors(run.monitorsMet(), sink);
-                    return;
-                }
-                stateRefusedByQuickChecks = null;
-            }
-        }
-        judgeInFull(action, sink);
+    /** The kernel's state now. */
+    Snapshot currentSnapshot() {
+        return kernel.snapshot(loadedSnapshot);
     }
 
-    /**
-     * Races each lockless reader with the action at each moment. A reader changes nothing, so no state is emitted.
-     * Returns the monitors whose preconditions the readers have met, or 0 after a failure.
-     */
-    private int judgeReaders(int action, List<PteRace> readers, LongArrayList change, Sink sink) {
-        IntArrayList verdicts = new IntArrayList();
-        for (PteRace reader : readers) {
-            atEachMoment(action, reader, (op, run) -> {
-                verdicts.add(run.monitorsMet());
-                if (run.monitorsMet() == QuickChecks.WRONG) {
-                    judgeInFull(action, sink);
-                }
-            });
-        }
-        if (verdicts.contains(QuickChecks.WRONG)) {
-            return 0;
-        }
-        if (monitorsOfSafeChanges.size() == MAX_REMEMBERED_CHANGES) {
-            monitorsOfSafeChanges.clear();
-        }
-        int monitorsMet = verdicts.primitiveStream().reduce(0, (first, second) -> first | second);
-        monitorsOfSafeChanges.put(change, monitorsMet);
-        return monitorsMet;
+    /** Called when one of several outcomes that a race may have does not match, which says nothing about the rest. */
+    void forgetRefusedState() {
+        stateRefusedByQuickChecks = null;
     }
 
     // ---- successors
 
     /** Emits the step's resulting state; returns false if the two sides differ, or the step breaks an invariant. */
-    private boolean emitIfBothAgree(int action, Outcome allowed, Sink sink) {
+    boolean emitIfBothAgree(int action, Outcome allowed, Sink sink) {
         if (!question.trustsSpecification() && breaksInvariant(action, allowed, sink)) {
             return false;
         }
@@ -467,20 +401,21 @@ final class PairExpander extends MachineExpander {
         }
         needsRestore = after != loadedSnapshot;
         boolean isUnchanged = !needsRestore && (next == machine || next.equals(machine));
+        // Snapshots omit some of the kernel's counters, so those need a check of their own.
         if (isUnchanged && quick.hasCorrectCounters()) {
             sink.stays(action);
             return true;
         }
         stuck = stuck && actionTable.onlyObserves(action);
         return emitIfCorrect(action, next, after, sink);
-        }
-        
-        private boolean breaksInvariant(int action, Outcome allowed, Sink sink) {
+    }
+
+    private boolean breaksInvariant(int action, Outcome allowed, Sink sink) {
         TakenStep step = new TakenStep(machine, currentStep(action), allowed);
         return !coverage.judgeStep(step, sink).isEmpty();
-        }
+    }
 
-    private static void countMonitors(int monitorsMet, Sink sink) {
+    static void countMonitors(int monitorsMet, Sink sink) {
         // Visit each set bit, lowest first.
         for (int rest = monitorsMet; rest != 0; rest &= rest - 1) {
             sink.count(CoverageCounters.monitor(Integer.numberOfTrailingZeros(rest)));
@@ -492,7 +427,7 @@ final class PairExpander extends MachineExpander {
      * its successor and returns true. Otherwise reports the failure, if {@link Question#wanted} selects it, and returns
      * false. If the two tiers contradict each other, the design is not deterministic.
      */
-    private boolean judgeInFull(int action, Sink sink) {
+    boolean judgeInFull(int action, Sink sink) {
         stopTrustingSpecification();
         Machine refusedState = stateRefusedByQuickChecks;
         stateRefusedByQuickChecks = null;
@@ -534,7 +469,7 @@ final class PairExpander extends MachineExpander {
         }
         kernel.restore(loadedSnapshot);
     }
-    
+
     /**
      * Emits a state if both sides agree in it, and returns whether they do. A state in the cache has been compared
      * before, so only the counters that snapshots omit are checked.
@@ -542,19 +477,23 @@ final class PairExpander extends MachineExpander {
     private boolean emitIfCorrect(int action, Machine after, Snapshot state, Sink sink) {
         int length = encode(after, state);
 
-        fingerprint.of(words, depthWords, length - depthWords);
-        boolean known = checkedStates.has(fingerprint);
+        fingerprint.of(successorWords, depthWords, length - depthWords);
+        boolean isCached = checkedStates.has(fingerprint);
         // The initial state is not compared: its first step reports any mismatch.
         boolean isInitial = depth < 0;
-        if (!isInitial && !(known ? quick.hasCorrectCounters() : isCorrect(after))) {
-            stateRefusedByQuickChecks = known ? null : after;
-            return false;
+        if (!isInitial) {
+            boolean agrees = isCached ? quick.hasCorrectCounters() : isCorrect(after);
+            if (!agrees) {
+                stateRefusedByQuickChecks = isCached ? null : after;
+                return false;
+            }
         }
-        if (!known) {
+        if (!isCached) {
             Fingerprint stateKey = canonicalKey();
             checkedStates.add(fingerprint, stateKey.hi(), stateKey.lo());
         }
-        sink.next(action, checkedStates.hi(), checkedStates.lo(), words, 0, length);
+        // The cache gives the two halves of the key that it has just found or added.
+        sink.next(action, checkedStates.hi(), checkedStates.lo(), successorWords, 0, length);
         return true;
     }
 
@@ -586,55 +525,31 @@ final class PairExpander extends MachineExpander {
         }
         Snapshot state = kernel.snapshot(loadedSnapshot);
         int length = encode(refined.outcome().machine(), state);
-        fingerprint.of(words, depthWords, length - depthWords);
+        fingerprint.of(successorWords, depthWords, length - depthWords);
         Fingerprint stateKey = canonicalKey();
-        sink.next(action, stateKey.hi(), stateKey.lo(), words, 0, length);
+        sink.next(action, stateKey.hi(), stateKey.lo(), successorWords, 0, length);
     }
 
-    /** The key of the state that was just encoded and fingerprinted. */
+    /** The key by which the engine recognises the successor that was just encoded and fingerprinted. */
     private Fingerprint canonicalKey() {
         if (canonicalizer == null) {
             return fingerprint;
         }
-        BitSet stored = storedIds;
-        Bits code;
-        if (stored == null) {
-            code = canonicalizer.code(hiddenState());
-        } else {
-            // The design's own state cannot be renumbered, so it is appended as it is.
-            code = canonicalizer.codeKeeping(stored, impl.hiddenState());
-            for (long word : kernel.designState().save()) {
-                code.put(word, Bits.WORD);
-            }
-        }
+        Bits code = symmetry.canonicalCode(canonicalizer);
         key.of(code.array(), 0, code.words());
         return key;
     }
 
-    /** Encodes the state; returns its length in words. */
+    /** Encodes both halves of a successor into {@link #successorWords}, and returns the length of the encoding. */
     private int encode(Machine after, Snapshot state) {
         encode(after);
         int machineWords = bits.words();
         int length = machineWords + state.packedWords();
-        if (words.length < length) {
-            words = Arrays.copyOf(words, 2 * length);
+        if (successorWords.length < length) {
+            successorWords = Arrays.copyOf(successorWords, 2 * length);
         }
-        System.arraycopy(bits.array(), 0, words, 0, machineWords);
-        state.pack(words, machineWords);
+        System.arraycopy(bits.array(), 0, successorWords, 0, machineWords);
+        state.pack(successorWords, machineWords);
         return length;
-    }
-
-    /**
-     * The implementation state that the specification lacks. Fails if the design holds more than {@link HiddenState}
-     * covers.
-     */
-    private HiddenState hiddenState() {
-        HiddenState hiddenState = impl.hiddenState();
-        int designWords = kernel.designState().save().length - bootDesignWords;
-        if (designWords != wordsPerSavedTags * hiddenState.savedTagsCount()) {
-            throw new IllegalStateException(
-                    "the design keeps more than one set of saved tags per swap slot: switch symmetry off");
-        }
-        return hiddenState;
     }
 }

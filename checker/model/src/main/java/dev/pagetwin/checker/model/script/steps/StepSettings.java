@@ -2,7 +2,7 @@ package dev.pagetwin.checker.model.script.steps;
 
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.Parser;
+import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * such as {@code slotcache=off}.
  *
  * <p>All are optional. {@link #bounds} fills in what is missing, writes complete lines as a counterexample file has
- * them, and has that file's {@link Parser} read them.
+ * them, and has that file's {@link BoundsReader} read them.
  */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
@@ -49,9 +49,9 @@ final class StepSettings {
         do {
             Word word = words.next();
             if (keyword.is("profile")) {
-                word.assignTo(profile, Parser.PROFILE);
+                word.assignTo(profile, BoundsReader.PROFILE);
             } else if (word.text().contains("=")) {
-                word.assignTo(sizes, Parser.SIZES);
+                word.assignTo(sizes, BoundsReader.SIZES);
             } else if (preset != null) {
                 throw word.unexpected("only one preset");
             } else {
@@ -74,8 +74,8 @@ final class StepSettings {
         }
         defaults.putAll(parsePairs(
                 Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
-        Profile parsed = Parser.profile(completedLine(Parser.PROFILE, profile, defaults));
-        Bounds bounds = Parser.bounds(completedLine(Parser.SIZES, sizes, defaults), parsed);
+        Profile parsed = BoundsReader.profile(completedLine(BoundsReader.PROFILE, profile, defaults));
+        Bounds bounds = BoundsReader.bounds(completedLine(BoundsReader.SIZES, sizes, defaults), parsed);
         requireConsistent(bounds, parsed);
         return bounds;
         }
@@ -86,7 +86,7 @@ final class StepSettings {
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
             
-            Parser.requireStorageForScrub(bounds, scrubOrRegions);
+            BoundsReader.requireStorageForScrub(bounds, scrubOrRegions);
         }
         Word claim = profile.get("claim");
         if (claim != null && bounds.regions().isEmpty()) {

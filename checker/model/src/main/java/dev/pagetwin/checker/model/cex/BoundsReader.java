@@ -1,0 +1,194 @@
+package dev.pagetwin.checker.model.cex;
+
+import dev.pagetwin.spec.tagstorage.InvalidRegion;
+import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Bounds;
+import dev.pagetwin.spec.Profile;
+import dev.pagetwin.spec.Profile.Claim;
+import dev.pagetwin.spec.Profile.Device;
+import dev.pagetwin.spec.Profile.SaveAt;
+import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.Region;
+import dev.pagetwin.spec.tagstorage.RegionText;
+import java.util.List;
+
+/**
+ * Reads the two fields that describe the machine, in a counterexample file or a step file. {@code bounds} gives the
+ * machine's sizes, and {@code profile} says how its kernel and hardware behave:
+ *
+ * <pre>
+ * bounds   small-mix mms=2 vas=2 pages=3 slots=2 granules=2 tags=3 data=2
+ * profile  save=writeback slotcache=on device=sync
+ * </pre>
+ *
+ * <p>The caller reads the name of the field and of the preset. The methods here get the {@code key=value} words.
+ */
+public final class BoundsReader {
+    /** The keys of the {@code bounds} field, in the order in which they must come. Those after "data" are optional. */
+    public static final List<String> SIZES = List.of(
+            "mms",
+            "vas",
+            "pages",
+            "slots",
+            "granules",
+            "tags",
+            "data",
+            "offsets",
+            "order",
+            "devices",
+            "cont",
+            "ratio",
+            "regions");
+
+    /** The keys of the {@code profile} field, in the order in which they must come. The last three are optional. */
+    public static final List<String> PROFILE = List.of("save", "slotcache", "device", "scrub", "claim", "cpu");
+
+    private static final int MAX_GRANULES = 4096;
+
+    /** The most values that a tag, or a page's data, can have. */
+    private static final int MAX_VALUES = 16;
+
+    private static final int MAX_CONT_PTES = 1024;
+
+    private static final int MAX_OFFSETS = 1024;
+
+    /** The most data pages whose tags one page of tag storage can hold. */
+    private static final int MAX_RATIO = 64;
+
+    /** The values that {@code claim=} may have. The default is written by leaving the key out. */
+    private static final Claim[] NON_DEFAULT_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
+
+    /** The numbers of a {@code bounds} field. The components are those of {@link Bounds}. */
+    record Sizes(int mms, int vas, int pages, int slots, int granules, int tags, int data, int offsets, int order, int devices, int cont) {
+        Bounds toBounds(Profile profile) {
+            return new Bounds(mms, vas, pages, slots, granules, tags, data, profile)
+                    .withOffsets(offsets)
+                    .withOrder(order)
+                    .withDevices(devices)
+                    .withCont(cont);
+        }
+    }
+
+    private BoundsReader() {}
+
+    /**
+     * Parses the sizes and regions of a bounds line.
+     *
+     * @throws CexException if one is malformed, or they contradict each other
+     */
+    public static Bounds bounds(Words words, Profile profile) throws CexException {
+        Sizes sizes = sizes(words);
+        return sizes.toBounds(profile).withRegions(regions(words, sizes));
+    }
+
+    /**
+     * Reads the numbers of a {@code bounds} field. Each {@code number} call gives the lowest and highest legal value.
+     */
+    static Sizes sizes(Words words) throws CexException {
+        int mms = sizeValue(words, "mms").number(1, Bounds.MAX_MMS);
+        int vas = sizeValue(words, "vas").number(1, Va.MAX);
+        int pages = sizeValue(words, "pages").number(1, Pfn.MAX);
+        int slots = sizeValue(words, "slots").number(1, SlotId.MAX);
+        int granules = sizeValue(words, "granules").number(1, MAX_GRANULES);
+        int tags = sizeValue(words, "tags").number(1, MAX_VALUES);
+        int data = sizeValue(words, "data").number(1, MAX_VALUES);
+        int offsets = words.hasKey("offsets") ? sizeValue(words, "offsets").number(1, MAX_OFFSETS) : 0;
+        int order = words.hasKey("order") ? sizeValue(words, "order").number(1, maxOrder(pages)) : 0;
+        int devices = words.hasKey("devices") ? devices(sizeValue(words, "devices"), slots, order) : 1;
+        int cont = words.hasKey("cont") ? cont(sizeValue(words, "cont")) : 0;
+        return new Sizes(mms, vas, pages, slots, granules, tags, data, offsets, order, devices, cont);
+    }
+
+    /** Reads the next word of a {@code bounds} field, which must be {@code key=value}, and returns the value. */
+    private static Word sizeValue(Words words, String key) throws CexException {
+        return words.value(SIZES, SIZES.indexOf(key));
+    }
+
+    /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
+    private static int devices(Word word, int slots, int order) throws CexException {
+        int devices = word.number(2, Math.min(slots, Bounds.MAX_DEVICES));
+        if (slots % (devices << order) != 0) {
+            throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
+        }
+        return devices;
+    }
+
+    /** Reads the number of PTEs in a contpte block. */
+    private static int cont(Word word) throws CexException {
+        int cont = word.number(1, MAX_CONT_PTES);
+        if (Integer.bitCount(cont) != 1) {
+            throw word.unexpected("a power of two");
+        }
+        return cont;
+    }
+
+    /** The highest order of a folio that fits into so many page frames. */
+    private static int maxOrder(int pages) {
+        int log2OfPages = Integer.SIZE - 1 - Integer.numberOfLeadingZeros(pages);
+        return Math.min(Bounds.MAX_ORDER, log2OfPages);
+    }
+
+    /** Parses the optional tag storage regions at the end of the line. */
+    static List<Region> regions(Words words, Sizes sizes) throws CexException {
+        if (!words.hasKey("ratio")) {
+            words.end();
+            return List.of();
+        }
+        int ratio = sizeValue(words, "ratio").number(1, MAX_RATIO);
+        Word word = sizeValue(words, "regions");
+        words.end();
+        try {
+            List<Region> regions = RegionText.parse(word.text(), ratio, sizes.pages());
+            if (regions == null) {
+                throw word.unexpected(RegionText.EXPECTED);
+            }
+            return regions;
+        } catch (InvalidRegion e) {
+            throw word.unexpected("a region that " + e.found(), e.expected());
+        }
+    }
+
+    /**
+     * Parses the settings of a {@code profile} field.
+     *
+     * @throws CexException if a setting is missing or malformed
+     */
+    public static Profile profile(Words words) throws CexException {
+        SaveAt save = Fields.choice(profileValue(words, "save"), SaveAt.values(), ValueText::text);
+        String slotCache = Fields.choice(profileValue(words, "slotcache"), new String[] {"on", "off"}, text -> text);
+        Device device = Fields.choice(profileValue(words, "device"), Device.values(), ValueText::text);
+        boolean scrub = words.hasKey("scrub");
+        if (scrub) {
+            Fields.choice(profileValue(words, "scrub"), new String[] {"on"}, text -> text);
+        }
+        // Any other word in this place is reported as a malformed claim=.
+        boolean expectsClaim = words.hasMore() && !words.hasKey("cpu");
+        Claim claim = expectsClaim
+                ? Fields.choice(profileValue(words, "claim"), NON_DEFAULT_CLAIMS, ValueText::text)
+                : Claim.ON_DEMAND;
+        Cpu cpu = words.hasKey("cpu")
+                ? Fields.choice(profileValue(words, "cpu"), Cpu.ALL.toArray(Cpu[]::new), Cpu::text)
+                : Cpu.DEFAULT;
+        words.end();
+        return new Profile(save, slotCache.equals("on"), device, scrub, claim, cpu);
+    }
+
+    /** Reads the next word of a {@code profile} field, which must be {@code key=value}, and returns the value. */
+    private static Word profileValue(Words words, String key) throws CexException {
+        return words.value(PROFILE, PROFILE.indexOf(key));
+    }
+
+    /**
+     * Refuses a machine that must zero the tags of every new page, although a page may have no storage for them.
+     *
+     * @throws CexException at {@code place}, for such a machine
+     */
+    public static void requireStorageForScrub(Bounds bounds, Word place) throws CexException {
+        if (bounds.profile().scrub() && !bounds.regions().isEmpty()) {
+            throw place.mistake("scrub=on does not go with regions=, since it needs tag storage for every page");
+        }
+    }
+}

@@ -1,0 +1,190 @@
+package dev.pagetwin.checker.model.random;
+
+import static dev.pagetwin.checker.model.random.RunSchedule.MAX_SHORT_STEPS;
+import static dev.pagetwin.checker.model.random.RunSchedule.PRIME_STRIDE;
+
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.random.generate.ActivityRun;
+import dev.pagetwin.checker.model.random.generate.CleanFolioRun;
+import dev.pagetwin.checker.model.random.generate.PartialFolio;
+import dev.pagetwin.checker.model.random.generate.RandomNumbers;
+import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.ModelSize;
+import dev.pagetwin.checker.model.twin.RaceSweep;
+import dev.pagetwin.spec.preset.Preset;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * Plans the short runs of a {@link RunSchedule}, except for mutants. They rotate through four sources of steps:
+ *
+ * <ul>
+ *   <li>an {@link ActivityRun} makes random whole calls;
+ *   <li>a <em>fresh</em> run takes random steps from boot;
+ *   <li>a <em>continued</em> run varies the steps of a seeded (deliberately planted) bug or of a {@link PartialFolio};
+ *   <li>a <em>sweep</em> is a {@link CleanFolioRun}, which tries a hardware race at each PTE write.
+ * </ul>
+ *
+ * <p>Each method gets the index of the run among the runs that it plans. It takes every nth index for one source, and
+ * passes the index among the remaining runs on to the next. Thread-safe.
+ */
+final class ShortRunPlanner {
+    /** One in so many short runs starts from boot. */
+    private static final int FRESH_ONE_IN = 3;
+
+    /** One in so many short runs is an {@link ActivityRun}. */
+    private static final int WHOLE_CALLS_ONE_IN = 5;
+
+    /** One in so many runs that continue given steps starts from a {@link PartialFolio}. */
+    private static final int PARTIAL_FOLIO_ONE_IN = 8;
+
+    private final Design design;
+    private final Compare compare;
+    private final CpuChooser cpuChooser;
+
+    /** One start without steps for each preset that applies to the design. */
+    private final List<RunStart> freshStarts;
+
+    /** The seeded bugs whose steps short runs vary: those on small machines, and none unless the search is full. */
+    private final List<RunStart> continuedStarts;
+
+    private final List<RunStart> partialFolios;
+
+    /** The sweeps, for a design with page tables of its own. They take the place of the first continued runs. */
+    private final List<CleanFolioRun> sweeps;
+
+    /**
+     * The machines of the {@link ActivityRun}s. Empty for a design that changes core mm, which gains more from the
+     * variety of single steps.
+     */
+    private final List<Preset> wholeCallPresets;
+
+    /**
+     * Collects the sources that apply to the design.
+     *
+     * @param replayStarts one start for each seeded bug that applies to the design
+     * @param variants gives the variations of a preset, such as other page sizes
+     * @param isFullSearch whether all sources are used, or only fresh runs
+     */
+    ShortRunPlanner(Design design, Compare compare, CpuChooser cpuChooser, List<RunStart> freshStarts, List<RunStart> replayStarts, Function<Preset, List<Preset>> variants, boolean isFullSearch) {
+        this.design = design;
+        this.compare = compare;
+        this.cpuChooser = cpuChooser;
+        this.freshStarts = freshStarts;
+        this.continuedStarts = isFullSearch
+                ? replayStarts.stream()
+                        .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
+                        .toList()
+                : List.of();
+        this.partialFolios = PartialFolio.all().stream()
+                .filter(start -> design.skipReason(start.preset().bounds()) == null)
+                .map(start -> new RunStart(start.preset(), start.ops(), variants.apply(start.preset())))
+                .toList();
+        // Only a design with page tables of its own supports several CPU models.
+        boolean hasOwnPageTables = design.cpus().size() > 1;
+        boolean hasSweeps = hasOwnPageTables && !continuedStarts.isEmpty() && compare != Compare.RESULTS;
+        this.sweeps = hasSweeps ? CleanFolioRun.all(design.cpus()) : List.of();
+        this.wholeCallPresets = isFullSearch && design.hasOnlyHooks() ? ActivityRun.presets(design) : List.of();
+    }
+
+    /** The presets of the fresh runs. */
+    List<Preset> presets() {
+        return freshStarts.stream().map(start -> start.preset).toList();
+    }
+
+    int sweepCount() {
+        return sweeps.size();
+    }
+
+    /** Plans a run from any of the four sources. {@code index} such runs came before it. */
+    PlannedRun plan(long index, long seed) {
+        if (wholeCallPresets.isEmpty()) {
+            return planSingleSteps(index, seed);
+        }
+        long wholeCallRuns = index / WHOLE_CALLS_ONE_IN;
+        return isLastOfEvery(WHOLE_CALLS_ONE_IN, index)
+                ? wholeCallsRun(wholeCallRuns, seed)
+                : planSingleSteps(index - wholeCallRuns, seed);
+    }
+
+    private PlannedRun wholeCallsRun(long number, long seed) {
+        Preset preset = wholeCallPresets.get((int) (number % wholeCallPresets.size()));
+        return new PlannedRun(
+                PlannedRun.Origin.FRESH,
+                design,
+                compare,
+                preset,
+                2 * MAX_SHORT_STEPS,
+                run -> new ActivityRun(run, RandomNumbers.of(seed)).run());
+    }
+
+    /** Plans a fresh run, a continued run or a sweep. {@code index} runs of these three kinds came before it. */
+    PlannedRun planSingleSteps(long index, long seed) {
+        if (continuedStarts.isEmpty()) {
+            return runFromStart(PlannedRun.Origin.FRESH, freshStarts, index, seed);
+        }
+        long freshRuns = index / FRESH_ONE_IN;
+        if (index % FRESH_ONE_IN == 0) {
+            return runFromStart(PlannedRun.Origin.FRESH, freshStarts, freshRuns, seed);
+        }
+        // The fresh runs so far are one for each full group, and the first run of this group.
+        long continuedRuns = index - freshRuns - 1;
+        if (continuedRuns < sweeps.size()) {
+            return sweep(sweeps.get((int) continuedRuns), seed);
+        }
+        if (partialFolios.isEmpty()) {
+            return runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns, seed);
+        }
+        long partialRuns = continuedRuns / PARTIAL_FOLIO_ONE_IN;
+        return isLastOfEvery(PARTIAL_FOLIO_ONE_IN, continuedRuns)
+                ? runFromStart(PlannedRun.Origin.CONTINUED, partialFolios, partialRuns, seed)
+                : runFromStart(PlannedRun.Origin.CONTINUED, continuedStarts, continuedRuns - partialRuns, seed);
+    }
+
+    private PlannedRun sweep(CleanFolioRun calls, long seed) {
+        Preset preset = DesignPresets.fitting(calls.preset(), design);
+        return new PlannedRun(
+                PlannedRun.Origin.SWEEP,
+                design,
+                compare,
+                preset,
+                MAX_SHORT_STEPS,
+                run -> calls.run(run, new RaceSweep(preset.bounds(), design, compare), RandomNumbers.of(seed)));
+    }
+
+    /** Plans a random run from one of the starts. {@code turn} runs have used this list of starts before. */
+    private PlannedRun runFromStart(PlannedRun.Origin origin, List<RunStart> starts, long turn, long seed) {
+        // The run's steps are drawn from the seed. These choices use its complement, to be independent of them.
+        RandomNumbers choices = RandomNumbers.of(~seed);
+        RunStart start = chooseStart(starts, turn, choices);
+        int variant = choices.nextInt(start.variants.size());
+        Preset preset = cpuChooser.onRandomCpu(start.variants.get(variant), choices);
+        ShortScript script = new ShortScript(() -> start.generator(variant), () -> start.ops, seed, testsRejections());
+        return new PlannedRun(origin, design, compare, preset, start.ops.size() + MAX_SHORT_STEPS, script);
+    }
+
+    /**
+     * Chooses the starts in rotation. A design that is only a store of saved tags does little without swap, so every
+     * second run of such a design gets a random start whose preset swaps.
+     */
+    private RunStart chooseStart(List<RunStart> starts, long turn, RandomNumbers random) {
+        if (design.isStore() && turn % 2 == 1) {
+            List<RunStart> swapping =
+                    starts.stream().filter(start -> start.swapsOut).toList();
+            return random.pick(swapping.isEmpty() ? starts : swapping);
+        }
+        long position = design.isStore() ? turn / 2 : turn;
+        return starts.get((int) (position * PRIME_STRIDE % starts.size()));
+    }
+
+    /** Whether runs also try steps that must be rejected. Pointless for hooks, which cannot change what is rejected. */
+    boolean testsRejections() {
+        return !design.hasOnlyHooks();
+    }
+
+    /** Whether an index, counted from 0, is the last of its group when indexes are taken in groups of this size. */
+    static boolean isLastOfEvery(int groupSize, long index) {
+        return index % groupSize == groupSize - 1;
+    }
+}
