@@ -62,6 +62,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #byHand} takes steps that the user has chosen;
  *   <li>{@link #shrunk} takes an existing counterexample.
  * </ul>
+ *
+ * <p>The <em>design</em> is the implementation under test, and a <em>preset</em> is a machine size with a set of
+ * allowed operations. The <em>harm</em> of a failure is its effect on user space, such as lost tags. A counterexample's
+ * {@link End} holds that harm, and the further steps that lead to it.
  */
 public final class Hunt {
     /** Maximum length of a preset's name in a file. */
@@ -88,6 +92,8 @@ public final class Hunt {
         this.stop = stop;
     }
 
+    // ---- seeded bugs
+
     /**
      * The result of searching for a seeded bug.
      *
@@ -110,16 +116,12 @@ public final class Hunt {
         }
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
-        Counterexample raw = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        Counterexample described = withHarmAndDescription(raw, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
+        Counterexample draft = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        Counterexample described = withHarmAndDescription(draft, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
         return new Detected(bug, steps, namedAfter(bug, described), found.ops());
     }
 
-    /** Gives a counterexample the id and the title of its seeded bug. */
-    private static Counterexample namedAfter(SeededBug bug, Counterexample raw) {
-        // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
-        return (SeededBugs.named(bug.id()) == null ? raw : raw.withBug(bug.id())).named(bug.id(), bug.title());
-    }
+    // ---- failures of the exhaustive search
 
     /**
      * Builds a simplified counterexample from a shortest trace of the exhaustive search. {@code bug} is null unless the
@@ -130,29 +132,10 @@ public final class Hunt {
     public static Counterexample shortest(
             Design design, Compare compare, @Nullable SeededBug bug, Preset preset, List<Op> ops) {
         ReferenceBug.ruleOut(preset.bounds(), design, ops);
+        // These are the properties that the simplified run must still violate.
         List<String> mustBreak = bug != null && bug.compare() != Compare.RESULTS ? bug.mustBreak() : List.of();
-        Counterexample raw = fromExhaustiveTrace(design, compare, preset, ops, mustBreak);
-        return bug == null ? raw.namedBySteps() : namedAfter(bug, raw);
-    }
-
-    /**
-     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug
-     * is seeded.
-     *
-     * @throws ReferenceBug if the reference implementation fails the same steps
-     */
-    public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
-        ReferenceBug.ruleOut(bounds, design, run.ops());
-        Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
-        Counterexample raw = Counterexample.found(
-                UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
-        End end = End.of(raw, design);
-        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
-        return raw.named(UNNAMED, seeded == null ? raw.title() : seeded.title())
-                .namedBySteps()
-                .withBug(bug)
-                .withEnd(end)
-                .withDescription(DescriptionDraft.of(raw.steps(), end), "");
+        Counterexample draft = fromExhaustiveTrace(design, compare, preset, ops, mustBreak);
+        return bug == null ? draft.namedBySteps() : namedAfter(bug, draft);
     }
 
     /** Simplifies and describes a trace of the exhaustive search, which must keep breaking {@code mustBreak}. */
@@ -161,7 +144,8 @@ public final class Hunt {
         Run run;
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
-            // The search reports the state that is stuck. An earlier state may already be doomed, so the run is shrunk.
+            // The search reports a state that cannot make progress. That may be true of an earlier state too, so a
+            // shorter run may exist.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity identity = FailureIdentity.of(requireFailure(stalled.divergence(), design));
             MinimisedRun shrunk = minimiseWithin(preset, design, compare, stalled.ops(), identity, Integer.MAX_VALUE);
@@ -171,7 +155,7 @@ public final class Hunt {
             run = plain(preset, design, compare, ops, mustBreak);
             minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
         }
-        Counterexample raw = Counterexample.found(
+        Counterexample draft = Counterexample.found(
                 UNNAMED,
                 DesignField.of(design),
                 presetName(preset),
@@ -180,8 +164,8 @@ public final class Hunt {
                 run,
                 minimal,
                 "exhaustive search");
-        End end = End.of(raw, design);
-        return raw.withEnd(end).withDescription(DescriptionDraft.of(raw.steps(), end), "");
+        End end = End.of(draft, design);
+        return draft.withEnd(end).withDescription(DescriptionDraft.of(draft.steps(), end), "");
     }
 
     /**
@@ -192,12 +176,15 @@ public final class Hunt {
      */
     public static Run plain(Preset preset, Design design, Compare compare, List<Op> ops, List<String> mustBreak) {
         Run found = Run.of(preset.bounds(), design, compare, ops);
-        Divergence divergence = requireFailure(found.ops().size() == ops.size() ? found.divergence() : null, design);
+        boolean tookAllSteps = found.ops().size() == ops.size();
+        Divergence divergence = requireFailure(tookAllSteps ? found.divergence() : null, design);
         FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
         MinimisedRun plain = minimiseWithin(preset, design, compare, ops, identity, ops.size());
         // The search has ruled out every shorter run with the wanted failure, so only one of this length is used.
         return plain.ops().size() == ops.size() ? plain.run() : found;
     }
+
+    // ---- failures of random tests
 
     /**
      * Shrinks a run in which a design diverges from the specification, then extends it until user space sees an effect.
@@ -247,7 +234,18 @@ public final class Hunt {
         return shrunkAndDescribed(design, compare, found, allowed).withSource("jqwik, seed " + seed);
     }
 
-    /** Runs all four stages. The shrinker may use only the {@code allowed} operations. */
+    /**
+     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at
+     * another bug.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public Counterexample chainOfOwnOps(Design design, Compare compare, RandomSearch.Found found) {
+        Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
+        return chain(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
+    }
+
+    /** Runs all four stages of the class comment. The shrinker may use only the {@code allowed} operations. */
     private Counterexample shrunkAndDescribed(
             Design design, Compare compare, RandomSearch.Found found, Predicate<Op> allowed) {
         RandomSearch.Found smaller = withSmallerSizes(design, compare, found, allowed, stop);
@@ -256,13 +254,13 @@ public final class Hunt {
         MinimisedRun minimised =
                 shrinker(design, compare, smaller, allowed, stop).minimise();
         ReferenceBug.ruleOut(bounds, design, minimised.ops());
-        Counterexample raw = counterexample(
+        Counterexample draft = counterexample(
                         UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
                 .withMinimal(lengthClaim(minimised, found.ops().size()))
                 .namedBySteps();
         // Random steps would not come near the failure in a large machine, and each try replays the whole run.
-        boolean searchesHarm = !ModelSize.isLarge(bounds) && raw.steps().size() <= SizeShrinker.LONG_RUN;
-        return withHarmAndDescription(raw, design, preset, searchesHarm ? MIN_STEPS_FOR_HARM : 0);
+        boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
+        return withHarmAndDescription(draft, design, preset, searchesHarm ? MIN_STEPS_FOR_HARM : 0);
     }
 
     /** The same failure on a machine that is no larger than it needs; the original if it cannot be reproduced there. */
@@ -275,9 +273,11 @@ public final class Hunt {
         SizedRun smaller = shrinker(design, compare, found, allowed, stop).shrink();
         Run replay = Run.of(smaller.bounds(), design, compare, smaller.ops());
         Divergence divergence = replay.divergence();
-        return divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)
-                ? found
-                : new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
+        // For a design that is a patch, a failure that also occurs without the patch is another bug.
+        if (divergence == null || design.failsWithoutPatch(smaller.bounds(), compare, replay)) {
+            return found;
+        }
+        return new RandomSearch.Found(found.preset().withBounds(smaller.bounds()), replay.ops(), divergence);
     }
 
     private static SizeShrinker shrinker(
@@ -291,6 +291,72 @@ public final class Hunt {
                 stop);
     }
 
+    // ---- given steps, and existing counterexamples
+
+    /**
+     * Describes a failing run whose steps the user has chosen, and keeps them all. {@code bug} is null unless the bug
+     * is seeded.
+     *
+     * @throws ReferenceBug if the reference implementation fails the same steps
+     */
+    public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
+        ReferenceBug.ruleOut(bounds, design, run.ops());
+        Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
+        Counterexample draft = Counterexample.found(
+                UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
+        End end = End.of(draft, design);
+        SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
+        return draft.named(UNNAMED, seeded == null ? draft.title() : seeded.title())
+                .namedBySteps()
+                .withBug(bug)
+                .withEnd(end)
+                .withDescription(DescriptionDraft.of(draft.steps(), end), "");
+    }
+
+    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
+    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
+        // A file of an earlier version may not name all properties that its steps break now.
+        Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
+        FailureIdentity identity = FailureIdentity.of(requireFailure(replay.divergence(), design));
+        MinimisedRun minimised = minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
+        if (minimised.ops().equals(cex.ops())) {
+            return cex;
+        }
+        // If the file was shrunk before, it keeps the length that it had at first.
+        Integer recordedLength = cex.minimal().from();
+        int originalLength = recordedLength == null ? minimised.from() : recordedLength;
+        return cex.withRun(minimised.run(), lengthClaim(minimised, originalLength));
+    }
+
+    /**
+     * Recomputes the user-visible effect of a counterexample whose steps have changed. The further steps of the version
+     * {@code before} are tried first.
+     */
+    public static Counterexample withRecomputedHarm(
+            Counterexample changed, Counterexample before, Design design, Stop stop) {
+        End old = before.end();
+        List<Op> ops = old == null
+                ? List.of()
+                : old.steps().stream().map(Counterexample.Step::op).toList();
+        End end = End.of(changed, design, ops);
+        Preset withAllOperations = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        if (end != null) {
+            return changed.withEnd(end);
+        }
+        // The old steps show no harm any more, so search for new ones.
+        return HarmSearch.withHarm(changed, design, withAllOperations, Limit.ofSteps(MIN_STEPS_FOR_HARM).or(stop));
+    }
+
+    // ---- shared stages
+
+    /** Gives a counterexample the id and the title of its seeded bug. */
+    private static Counterexample namedAfter(SeededBug bug, Counterexample draft) {
+        // Replay looks the bug up by id. A bug outside the catalogue is replayed on its design alone.
+        boolean isInCatalogue = SeededBugs.named(bug.id()) != null;
+        Counterexample linked = isInCatalogue ? draft.withBug(bug.id()) : draft;
+        return linked.named(bug.id(), bug.title());
+    }
+
     /**
      * The name of a preset in a counterexample file. A combination of features, such as {@code swap+fork}, keeps its
      * name up to the first {@code @}. Any other name is put in kebab case.
@@ -302,6 +368,7 @@ public final class Hunt {
                 : withoutSuffixes;
     }
 
+    /** Shrinks the steps with any operations, on a machine of unchanged size. */
     private static MinimisedRun minimise(
             Bounds bounds, Design design, Compare compare, List<Op> ops, FailureIdentity identity, Stop stop) {
         ShrinkBudget budget = ReplayCost.shrinking(bounds, ops.size()).or(stop);
@@ -315,6 +382,7 @@ public final class Hunt {
     /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
     private static MinimisedRun minimiseWithin(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
+        // The alphabet lists the preset's steps. A step's letter is the entry there that represents it.
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
@@ -332,6 +400,7 @@ public final class Hunt {
         }
     }
 
+    /** A counterexample of the shrunk run, still without harm and description. {@code source} says how it was found. */
     private static Counterexample counterexample(
             String id, String design, Preset preset, Compare compare, MinimisedRun minimised, String source) {
         Minimal minimal = lengthClaim(minimised, minimised.from());
@@ -339,42 +408,11 @@ public final class Hunt {
                 id, design, presetName(preset), preset.bounds(), compare, minimised.run(), minimal, source);
     }
 
-    /** Runs the last two stages, with a budget of {@code steps} for the search for an effect. */
-    private Counterexample withHarmAndDescription(Counterexample raw, Design design, Preset preset, long steps) {
+    /** Searches for the harm, within a budget of {@code steps}, and drafts the description. */
+    private Counterexample withHarmAndDescription(Counterexample draft, Design design, Preset preset, long steps) {
         Counterexample harm =
-                HarmSearch.withHarm(raw, design, preset, Limit.ofSteps(steps).or(stop));
+                HarmSearch.withHarm(draft, design, preset, Limit.ofSteps(steps).or(stop));
         return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
-    }
-
-    /** Shrinks a counterexample until done or cancelled. Returns the same object if nothing changes. */
-    public static Counterexample shrunk(Counterexample cex, Design design, Stop stop) {
-        // A file of an earlier version may not name all properties that its steps break now.
-        Run replay = Run.of(cex.bounds(), design, cex.compare(), cex.ops());
-        FailureIdentity identity = FailureIdentity.of(requireFailure(replay.divergence(), design));
-        MinimisedRun minimised = minimise(cex.bounds(), design, cex.compare(), cex.ops(), identity, stop);
-        if (minimised.ops().equals(cex.ops())) {
-            return cex;
-        }
-        Integer from = cex.minimal().from();
-        return cex.withRun(minimised.run(), lengthClaim(minimised, from == null ? minimised.from() : from));
-    }
-
-    /**
-     * Recomputes the user-visible effect of a counterexample whose steps have changed. The further steps of the version
-     * {@code before} are tried first.
-     */
-    public static Counterexample withRecomputedHarm(
-            Counterexample changed, Counterexample before, Design design, Stop stop) {
-        End old = before.end();
-        List<Op> ops = old == null
-                ? List.of()
-                : old.steps().stream().map(Counterexample.Step::op).toList();
-        End end = End.of(changed, design, ops);
-        Preset widened = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
-        return end == null
-                ? HarmSearch.withHarm(
-                        changed, design, widened, Limit.ofSteps(MIN_STEPS_FOR_HARM).or(stop))
-                : changed.withEnd(end);
     }
 
     /** What the file says about its length: how far shrinking got, and {@code from} how many steps. */
@@ -395,16 +433,5 @@ public final class Hunt {
             throw design.notRepeated();
         }
         return replayed;
-    }
-
-    /**
-     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at
-     * another bug.
-     *
-     * @throws ReferenceBug if the reference implementation fails the same steps
-     */
-    public Counterexample chainOfOwnOps(Design design, Compare compare, RandomSearch.Found found) {
-        Set<OpKind> kinds = found.ops().stream().map(op -> Ops.kindOf(op)).collect(Collectors.toSet());
-        return chain(design, compare, found, op -> kinds.contains(Ops.kindOf(op)));
     }
 }

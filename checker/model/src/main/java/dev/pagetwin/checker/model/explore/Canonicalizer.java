@@ -27,16 +27,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * 2 to 4 are then replaced by trying all {@link FolioPermutations}. Addresses and file offsets are never renumbered,
  * because ranges are walked in order.
  *
- * <p>The state is not decoded: {@link AnnotatedBits} copies its sections, and replaces the ids in them.
+ * <p>The state is not decoded. Its encoding has one <em>section</em> for each address space, frame and slot, and one
+ * for the shmem file. {@link AnnotatedBits} copies a section, and replaces the ids in it. It also lists all ids of the
+ * encoding: those of section {@code s} have the indexes from {@code state.first(s)} to just before
+ * {@code state.first(s + 1)}.
+ *
+ * <p>An <em>order</em> is an array that gives the old id for each new one. For example, {@code {1, 0}} swaps two
+ * address spaces.
  */
 final class Canonicalizer {
     private static final int NONE = -1;
 
     /** The width of a tag or a data value in the encoding. */
     private static final int VALUE_BITS = 4;
-    
+
+    /** The width of {@link HiddenState#dirtyLines}, the state of a tag storage frame's cache lines. */
     private static final int DIRTY_LINES_BITS = 2;
-    
+
     private final Bounds bounds;
 
     /** All orders of the address spaces. */
@@ -45,6 +52,7 @@ final class Canonicalizer {
     /** Whether frames and slots take their numbers from {@link #frameOrders} and {@link #slotOrders}. */
     private final boolean triesAllPermutations;
 
+    /** The valid orders of the frames, and below of the slots. Empty unless {@link #triesAllPermutations}. */
     private final List<int[]> frameOrders;
     private final List<int[]> slotOrders;
 
@@ -60,13 +68,12 @@ final class Canonicalizer {
     /** Maps every id to 0, for comparisons that ignore ids. */
     private final int[][] zeroIds;
 
-    // The encoding has a section for each address space, then each frame, then each slot, and one for the file.
+    // The sections of the address spaces come first, so that an address space's id is also its section.
+    private final int firstFrameSection;
+    private final int firstSlotSection;
     private final int fileSection;
 
-    private final int firstFrameSection;
-
-    private final int firstSlotSection;
-
+    /** For each address space, the hash of its section with all ids taken as 0. */
     private final long[] mmHashes;
 
     /** For each frame, its slot in the swap cache, or {@link #NONE}. */
@@ -75,9 +82,13 @@ final class Canonicalizer {
     /** For each frame, the frame that it migrates to or from, or {@link #NONE}. */
     private final int[] migrationPartnerOf;
 
-    private final long[] contentHashes;
+    /** The buffer in which a section is copied to be hashed. */
     private final Bits scratch = new Bits();
+
+    /** The encoding of the state to be renumbered. */
     private final AnnotatedBits state;
+
+    /** What only the implementation holds in that state; null in a search of the specification alone. */
     private @Nullable HiddenState hiddenState;
 
     /** The {@link IdKinds} whose original numbers are appended to the encoding; see {@link #codeKeeping}. */
@@ -86,6 +97,7 @@ final class Canonicalizer {
     /** The smallest encoding so far. */
     private Bits best = new Bits();
 
+    /** The encoding under the current numbering. Swaps places with {@link #best} if it is smaller. */
     private Bits candidate = new Bits();
 
     /** @param state the buffer that {@link MachineEncoder} writes to */
@@ -106,7 +118,7 @@ final class Canonicalizer {
         this.mmHashes = new long[bounds.mms()];
         this.slotOf = new int[bounds.pages()];
         this.migrationPartnerOf = new int[bounds.pages()];
-        this.contentHashes = new long[Math.max(bounds.pages(), bounds.slots())];
+
     }
 
     /**
@@ -115,13 +127,12 @@ final class Canonicalizer {
      * @param hidden implementation state that the specification lacks, or null for the specification alone
      */
     Bits code(@Nullable HiddenState hidden) {
-
         hiddenState = hidden;
         findSlotsAndPartners();
         hashAddressSpaces();
         best.clear();
         for (int[] order : mmOrders) {
-            if (isAscending(order)) {
+            if (isSortedByHash(order)) {
                 oldIds[IdKinds.MM] = order;
                 newIds[IdKinds.MM] = Permutations.inverse(order);
                 if (triesAllPermutations) {
@@ -146,12 +157,13 @@ final class Canonicalizer {
         return code(hidden);
     }
 
-    /** Finds each folio's swap slot and migration partner. */
+    /** Finds each folio's swap slot and migration partner: the slot and the other frame that its section names. */
     private void findSlotsAndPartners() {
         Arrays.fill(slotOf, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
         for (int pfn = 0; pfn < slotOf.length; pfn++) {
-            for (int i = state.first(firstFrameSection + pfn); i < state.first(firstFrameSection + pfn + 1); i++) {
+            int section = firstFrameSection + pfn;
+            for (int i = state.first(section); i < state.first(section + 1); i++) {
                 if (state.kind(i) == IdKinds.SLOT) {
                     slotOf[pfn] = state.id(i);
                 } else if (state.kind(i) == IdKinds.PAGE) {
@@ -171,7 +183,7 @@ final class Canonicalizer {
     }
 
     /** Whether this order sorts the address spaces by content hash. */
-    private boolean isAscending(int[] order) {
+    private boolean isSortedByHash(int[] order) {
         for (int i = 1; i < order.length; i++) {
             if (mmHashes[order[i]] < mmHashes[order[i - 1]]) {
                 return false;
@@ -180,6 +192,7 @@ final class Canonicalizer {
         return true;
     }
 
+    /** Tries every valid order of the frames with every valid order of the slots. */
     private void tryEachPermutation() {
         for (int[] frames : frameOrders) {
             oldIds[IdKinds.PAGE] = frames;
@@ -209,7 +222,8 @@ final class Canonicalizer {
                 candidate.put(id, Short.SIZE);
             }
         }
-        if (best.words() == 0 || candidate.before(best)) {
+        boolean isFirstCandidate = best.words() == 0;
+        if (isFirstCandidate || candidate.before(best)) {
             Bits smaller = candidate;
             candidate = best;
             best = smaller;
@@ -242,8 +256,9 @@ final class Canonicalizer {
 
     private void putSlot(HiddenState hidden, int slot, Bits out) {
         out.put(hidden.data(slot), VALUE_BITS);
-        out.put(hidden.kept(slot) ? 1 : 0, 1);
-        for (int granule = 0; hidden.kept(slot) && granule < bounds.granules(); granule++) {
+        boolean hasSavedTags = hidden.kept(slot);
+        out.put(hasSavedTags ? 1 : 0, 1);
+        for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
             out.put(hidden.savedTag(slot, granule), VALUE_BITS);
         }
     }
@@ -256,11 +271,14 @@ final class Canonicalizer {
             Arrays.fill(newIds[kind], NONE);
             nextNewId[kind] = 0;
         }
+        // Step 2 of the class comment.
         for (int mm : order) {
             numberIdsIn(mm);
         }
         numberIdsIn(fileSection);
+        // Step 3.
         numberLinkedIds();
+        // Step 4.
         while (nextNewId[IdKinds.PAGE] < newIds[IdKinds.PAGE].length) {
             assignNumber(IdKinds.PAGE, smallestUnnumbered(IdKinds.PAGE));
             numberLinkedIds();
@@ -290,23 +308,27 @@ final class Canonicalizer {
 
     /** Numbers the frames and slots reachable from those already numbered. */
     private void numberLinkedIds() {
-        int frame = 0;
-        int slot = 0;
-        while (frame < nextNewId[IdKinds.PAGE] || slot < nextNewId[IdKinds.SLOT]) {
-            if (frame < nextNewId[IdKinds.PAGE]) {
-                numberNeighboursOf(oldIds[IdKinds.PAGE][frame++]);
+        // A breadth-first search. The new numbers serve as its two queues, and these counters as their heads.
+        int visitedFrames = 0;
+        int visitedSlots = 0;
+        while (visitedFrames < nextNewId[IdKinds.PAGE] || visitedSlots < nextNewId[IdKinds.SLOT]) {
+            if (visitedFrames < nextNewId[IdKinds.PAGE]) {
+                numberSlotAndPartnerOf(oldIds[IdKinds.PAGE][visitedFrames++]);
             } else {
-                int oldSlot = oldIds[IdKinds.SLOT][slot++];
-                for (int pfn = 0; pfn < slotOf.length; pfn++) {
-                    if (slotOf[pfn] == oldSlot) {
-                        assignNumber(IdKinds.PAGE, pfn);
-                    }
-                }
+                numberFramesCachedAt(oldIds[IdKinds.SLOT][visitedSlots++]);
             }
         }
     }
 
-    private void numberNeighboursOf(int frame) {
+    private void numberFramesCachedAt(int slot) {
+        for (int pfn = 0; pfn < slotOf.length; pfn++) {
+            if (slotOf[pfn] == slot) {
+                assignNumber(IdKinds.PAGE, pfn);
+            }
+        }
+    }
+
+    private void numberSlotAndPartnerOf(int frame) {
         if (slotOf[frame] != NONE) {
             assignNumber(IdKinds.SLOT, slotOf[frame]);
         }
@@ -318,21 +340,21 @@ final class Canonicalizer {
     /** The unnumbered id with the smallest content hash. */
     private int smallestUnnumbered(int kind) {
         int[] assigned = newIds[kind];
-        boolean isLastUnnumbered = nextNewId[kind] == assigned.length - 1;
+        boolean isOnlyOneLeft = nextNewId[kind] == assigned.length - 1;
         int smallest = NONE;
-        for (int i = 0; i < assigned.length; i++) {
-            if (assigned[i] == NONE) {
+        long smallestHash = 0;
+        for (int id = 0; id < assigned.length; id++) {
+            if (assigned[id] != NONE) {
+                continue;
+            }
+            if (isOnlyOneLeft) {
                 // There is no choice, so save the hashing.
-                if (isLastUnnumbered) {
-                    contentHashes[i] = 0;
-                } else if (kind == IdKinds.PAGE) {
-                    contentHashes[i] = hashOfFrameAndPartner(i);
-                } else {
-                    contentHashes[i] = hashOfSlot(i);
-                }
-                if (smallest == NONE || contentHashes[i] < contentHashes[smallest]) {
-                    smallest = i;
-                }
+                return id;
+            }
+            long hash = kind == IdKinds.PAGE ? hashOfFrameAndPartner(id) : hashOfSlot(id);
+            if (smallest == NONE || hash < smallestHash) {
+                smallest = id;
+                smallestHash = hash;
             }
         }
         return smallest;

@@ -35,9 +35,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that the implementation refines {@link ContpteBlocks}, the core (small specification) of contiguous PTEs. This
  * check is called a tie. It runs the implementation, since the full specification has no {@code PTE_CONT}.
  *
- * <p>The search takes every operation in every state. A {@link ContpteExplainer} must be able to read the PTE writes
- * and TLB flushes of each as steps of the core. The core has only one bit that hardware sets, so this is done twice:
- * with that bit as the dirty bit, and as the young bit.
+ * <p>The search takes every operation in every state. An <em>action</em> is the number of an operation. A
+ * {@link ContpteExplainer} must be able to read the PTE writes and TLB flushes of each as steps of the core. The core
+ * has only one bit that hardware sets, so this is done twice: with that bit as the dirty bit, and as the young bit.
  *
  * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
  * write of a PTE in the blocks that the operation writes. If the preset has aging, a load races in the same way.
@@ -103,7 +103,9 @@ public final class ContpteTieModel extends TieModel {
 
     /** Expands snapshots of the implementation. No specification runs; the kernel itself rejects operations. */
     private final class ContpteExpander extends MachineExpander {
+        /** The specification's state at boot, which {@link #load} needs to read the kernel's state as a machine. */
         private final Machine boot;
+
         private final Kernel kernel;
         private final Implementation impl;
         private final Snapshot bootSnapshot;
@@ -112,8 +114,9 @@ public final class ContpteTieModel extends TieModel {
         private final List<ContpteStates> readers = new ArrayList<>();
 
         /** What each of the {@link #readers} has read in the loaded state. */
-        private final List<CoreView> before = new ArrayList<>();
+        private final List<CoreView> loadedViews = new ArrayList<>();
 
+        /** The state that is being expanded. */
         private Snapshot loaded;
 
         ContpteExpander() {
@@ -139,9 +142,9 @@ public final class ContpteTieModel extends TieModel {
             loaded = Snapshot.unpacked(words, from, length);
             kernel.restore(loaded);
             machine = impl.machine(boot);
-            before.clear();
+            loadedViews.clear();
             for (ContpteStates states : readers) {
-                before.add(new CoreView(states, states.ptes()));
+                loadedViews.add(new CoreView(states, states.ptes()));
             }
         }
 
@@ -150,7 +153,7 @@ public final class ContpteTieModel extends TieModel {
          */
         @Override
         public @Nullable String violation() {
-            CoreView view = before.get(0);
+            CoreView view = loadedViews.get(0);
             return violationOf(view.states().coreWith(view.ptes()));
         }
 
@@ -222,7 +225,7 @@ public final class ContpteTieModel extends TieModel {
 
         /** Emits the state that the kernel has just reached, if the core explains how it got there. */
         private void emitIfExplained(int action, Snapshot after, Sink sink) {
-            for (CoreView view : before) {
+            for (CoreView view : loadedViews) {
                 ContpteExplainer explainer = new ContpteExplainer(
                         view.states(),
                         view.ptes(),
@@ -236,6 +239,7 @@ public final class ContpteTieModel extends TieModel {
             emit(action, after, sink);
         }
 
+        /** Emits a successor. There is no symmetry reduction, so its key is the hash of its encoding. */
         private void emit(int action, Snapshot state, Sink sink) {
             long[] words = new long[state.packedWords()];
             state.pack(words, 0);

@@ -39,7 +39,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * record derives the verdict and lists what was not covered. {@link CheckText} and {@link CheckJson} format it.
  *
  * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
- * of one subsystem, small enough to be searched exhaustively.
+ * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant or a hardware
+ * monitor. A property is only tested where its precondition holds, so that is counted too.
+ *
+ * <p>{@code replayed.onTarget()} is true if the user has chosen a design to check. Otherwise the check is of the
+ * reference implementation, and each counterexample must reproduce its own seeded bug.
  *
  * @param design the name of the design that was checked
  * @param limit the budget, in words
@@ -65,7 +69,6 @@ public record CheckReport(
         List<String> notes,
         List<PresetRow> presets,
         Coverage coverage,
-
         @Nullable Failure divergence,
         long nanos,
         boolean interrupted,
@@ -121,6 +124,7 @@ public record CheckReport(
         return Phrases.count(coverage.steps(), "random step") + " agree " + Scope.SAMPLE;
     }
 
+    /** The number of stress runs. */
     long runsAtRealSizes() {
         return presets.stream()
                 .filter(PresetRow::isStress)
@@ -162,18 +166,21 @@ public record CheckReport(
                     + Phrases.count(cex.steps().size(), "step") + "; see " + divergence.file());
         }
         if (!replayed.findings().isEmpty()) {
-            int count = replayed.findings().size();
-            reasons.add(
-                    replayed.onTarget()
-                            ? design + " fails " + Phrases.count(count, "replayed counterexample")
-                            : Phrases.count(count, "counterexample")
-                                    + (count == 1 ? " does not reproduce" : " do not reproduce"));
+            reasons.add(describeFailedReplays());
         }
 
         if (interrupted) {
             reasons.add("interrupted");
         }
         return String.join("; ", reasons);
+    }
+
+    private String describeFailedReplays() {
+        int count = replayed.findings().size();
+        if (replayed.onTarget()) {
+            return design + " fails " + Phrases.count(count, "replayed counterexample");
+        }
+        return Phrases.count(count, "counterexample") + (count == 1 ? " does not reproduce" : " do not reproduce");
     }
 
     /** The reasons why a check without a failure is no pass. The list is empty for a pass. */
@@ -212,23 +219,36 @@ public record CheckReport(
      * @param ofDesign whether a chosen design is checked, whose choices may make some operations unreachable
      */
     public static List<String> neverReached(List<PresetRow> presets, Coverage coverage, boolean ofDesign) {
-        boolean ranAllPresets = presets.stream()
-                .map(PresetRow::preset)
-                .collect(Collectors.toSet())
-                .containsAll(Presets.forRandomTests().stream().map(Preset::name).toList());
-        Set<String> enabled = ranAllPresets ? Set.of() : enabledOperations(presets);
-        List<String> neverRan = Ops.KINDS.stream()
-                .map(OpKind::name)
-                .filter(name -> (ranAllPresets || enabled.contains(name)) && !hasRun(name, coverage))
-                .toList();
+        boolean ranAllPresets = includesAllPresets(presets);
+        List<String> neverRan = operationsNeverRun(presets, coverage, ranAllPresets);
         if (ofDesign) {
-            List<PresetRow> reliable = presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
-            Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
-            return neverRan.stream()
-                    .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
-                    .toList();
+            return requiredOfDesign(neverRan, presets);
         }
         return ranAllPresets ? Stream.concat(neverRan.stream(), neverMet(coverage)).toList() : neverRan;
+    }
+
+    private static boolean includesAllPresets(List<PresetRow> presets) {
+        Set<String> names = presets.stream().map(PresetRow::preset).collect(Collectors.toSet());
+        return names.containsAll(Presets.forRandomTests().stream().map(Preset::name).toList());
+    }
+
+    /** The operations that never ran. Unless all presets have run, only those count that one of them enables. */
+    private static List<String> operationsNeverRun(List<PresetRow> presets, Coverage coverage, boolean ranAllPresets) {
+        Set<String> enabled = ranAllPresets ? Set.of() : enabledOperations(presets);
+        return Ops.KINDS.stream()
+                .map(OpKind::name)
+                .filter(name -> ranAllPresets || enabled.contains(name))
+                .filter(name -> !hasRun(name, coverage))
+                .toList();
+    }
+
+    /** Those of the operations that any correct design must reach in these presets, whatever it chooses to do. */
+    private static List<String> requiredOfDesign(List<String> operations, List<PresetRow> presets) {
+        List<PresetRow> reliable = presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
+        Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
+        return operations.stream()
+                .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))
+                .toList();
     }
 
     /** Whether an operation has run at least once, with success or with an error. A rejection does not count. */
@@ -287,6 +307,7 @@ public record CheckReport(
                 Monitors.ALL.stream().map(Monitor::name));
     }
 
+    /** How often an operation has succeeded, failed and been rejected. */
     Coverage.Counts counts(String operation) {
         return coverage.operations().getOrDefault(operation, new Coverage.Counts());
     }

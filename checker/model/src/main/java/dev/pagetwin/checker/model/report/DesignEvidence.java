@@ -24,8 +24,9 @@ import java.util.regex.Pattern;
  * writeTags(), in step 7". {@link FailureAdvice} prints them above the steps.
  *
  * <p>The material is the recorded calls. A <em>hook</em> is a method of the design that the kernel calls. A
- * <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags. Four things are
- * looked for:
+ * <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags. A call is
+ * {@code byUser()} if it is in the user's own code, and not in code that the design inherits. Four things are looked
+ * for:
  *
  * <ol>
  *   <li>if a dirty bit is lost, the first write after the racing access of another CPU;
@@ -50,13 +51,15 @@ final class DesignEvidence {
     private static final int MAX_CALLS_JUDGED = 2_000;
 
     /**
-     * A call of a hook, and the number of its step. The steps of the progress check get the numbers after the failing
-     * step.
+     * A call of a hook, and the number of its step. After the failing step, the progress check may have taken further
+     * steps to finish all calls and free all memory. Those get the next numbers.
      */
     private record HookCall(int step, TracedCall call) {}
 
     private final Divergence failure;
     private final RecordedRun recording;
+
+    /** Finds the line of the design's source that has changed a field. */
     private final DesignProbe probe;
 
     /** All recorded calls of hooks, the latest first. */
@@ -66,6 +69,7 @@ final class DesignEvidence {
         this.failure = failure;
         this.recording = recording;
         this.probe = probe;
+        // Collect the calls in the order of their steps, and reverse the list at the end.
         new TreeMap<>(recording.calls())
                 .forEach((step, calls) -> calls.hooks().forEach(call -> hooks.add(new HookCall(step, call))));
         int step = failure.step();
@@ -115,7 +119,8 @@ final class DesignEvidence {
             List<TracedCall> services = hook.call.services();
             for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
                 TracedCall service = services.get(i);
-                // A call knows only the total of events so far, so the first of a hook is judged by its kind.
+                // events() is a running total, so a call has logged an event if the total has grown. The first call of
+                // a hook has no earlier total to compare with, and is taken to have logged one if it is a write.
                 boolean loggedAnEvent = i == 0
                         ? isWrite(service)
                         : service.events() > services.get(i - 1).events();
@@ -127,6 +132,7 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
+    /** Whether the monitor holds before the failing step's own event with this number, and is broken after it. */
     private boolean startsToBreak(Monitor monitor, int events) {
         return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
     }
@@ -177,7 +183,9 @@ final class DesignEvidence {
 
     /** Whether a design's own description of a leak has this field, and not just a longer path that contains it. */
     private static boolean mentions(String text, String field) {
-        return Pattern.compile("(?<![\\w.])" + Pattern.quote(field) + "(?![\\w\\[])")
+        String notAfterNameOrDot = "(?<![\\w.])";
+        String notBeforeNameOrIndex = "(?![\\w\\[])";
+        return Pattern.compile(notAfterNameOrDot + Pattern.quote(field) + notBeforeNameOrIndex)
                 .matcher(text)
                 .find();
     }
@@ -216,9 +224,10 @@ final class DesignEvidence {
     /** Whether a service call has written the PTE, the tags or the page flags at a place. */
     private static boolean writesTo(TracedCall service, StatePath place) {
         TracedCall.Operands operands = service.operands();
+        // The services that can write this kind of place: a PTE if it is in a process, else tags or page flags.
         Set<String> writers = FLAG_WRITES;
         if (place.process() != null) {
-            // Each process has a PTE at this address.
+            // A write to the same address in another process does not count.
             if (!operands.process().equals(place.process())) {
                 return false;
             }
@@ -226,12 +235,13 @@ final class DesignEvidence {
         } else if (place.endsAt("tags")) {
             writers = TAG_WRITES;
         }
-        // The first argument of copyTags is its destination.
+        // Objects are compared by their names, such as p0 or v1. Of copyTags, only the first argument is written.
         Set<String> written = service.name().equals("copyTags") ? operands.firstArgument() : operands.symbols();
         Set<String> wrong = place.symbols();
         return writers.contains(service.name()) && isWrite(service) && !wrong.isEmpty() && written.containsAll(wrong);
     }
 
+    /** Whether the service call has written anything. A compare-and-exchange that has lost a race has not. */
     private static boolean isWrite(TracedCall service) {
         return TAG_WRITES.contains(service.name())
                 || (PTE_WRITES.contains(service.name()) && !service.lostRace())
@@ -239,12 +249,15 @@ final class DesignEvidence {
     }
 
     /**
-     * The writes of the last hook that has changed a field, in the failing step or for a slot whose saved tags are
-     * wrong.
+     * The field writes of the last relevant hook that has made any. A hook is relevant if it ran in or after the
+     * failing step, or was called for a slot that is now wrong.
      */
     private List<String> lastFieldWrites() {
         for (HookCall hook : hooks) {
-            if (!hook.call.changes().isEmpty() && (hook.step >= failure.step() || isGivenWrongSlot(hook))) {
+            if (hook.call.changes().isEmpty()) {
+                continue;
+            }
+            if (hook.step >= failure.step() || isGivenWrongSlot(hook)) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
                         .map(change -> "write of " + change.field() + ": " + placeOf(hook, change) + ", "

@@ -33,6 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * limit, and has reached all that its preset is meant to test; see {@link #gaps}. {@link ExploreText},
  * {@link ExploreJson} and {@link ExploreTable} format the report.
  *
+ * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. A
+ * design may declare conditions with {@code @Sometimes}, which at least one state must meet.
+ *
  * @param subject what was explored, in words
  * @param strict whether it is a gap if an enabled operation never runs
  * @param rows the search of each preset, in order; only the last one can have failed
@@ -50,12 +53,13 @@ public record ExploreReport(
         @Nullable String file,
         List<String> left,
         List<String> untested) {
-
     /** The name of the test result that lists the design's {@code @Sometimes} conditions which no state meets. */
     public static final String SOMETIMES = "sometimes";
 
     /** The last line gives at most this many reasons for an inconclusive verdict. {@link #tests()} has them all. */
     private static final int MAX_REASONS = 3;
+
+    // ---- the verdict
 
     /** The verdict before any baseline is applied. */
     public Verdict verdict() {
@@ -66,9 +70,123 @@ public record ExploreReport(
         return rows.stream().anyMatch(row -> row.failing() != null);
     }
 
+    /** The last line. */
+    public String sentence() {
+        return verdictLine().text();
+    }
+
+    /** The two parts of the {@link #sentence}. */
+    public VerdictLine verdictLine() {
+        return new VerdictLine(verdict(), conclusion());
+    }
+
+    /** The reason for the verdict. */
+    public String conclusion() {
+        long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
+        if (verdict() == Verdict.PASS) {
+            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
+                    + ", no divergence, deadlock or leak";
+        }
+        return hasFailed() ? describeFailure() : summariseInconclusive();
+    }
+
+    /** Names the preset that has failed, the length of the failing run, what it breaks, and its file. */
+    private String describeFailure() {
+        ExplorationResult last = rows.get(rows.size() - 1);
+        List<?> ops = found == null ? last.failing() : found.steps();
+        String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
+        String where = last.question().preset().name() + " in " + steps;
+        String breaks = found == null ? "" : ", " + found.divergence().brief();
+        return where + breaks + (file == null ? "" : "; see " + file);
+    }
+
+    /** The first few reasons for an inconclusive verdict, in one line. */
+    private String summariseInconclusive() {
+        List<String> reasons = inconclusiveMessages();
+        if (reasons.size() <= MAX_REASONS) {
+            return String.join("; ", reasons);
+        }
+        return String.join("; ", reasons.subList(0, MAX_REASONS)) + "; and " + (reasons.size() - MAX_REASONS) + " more";
+    }
+
+    private List<String> inconclusiveMessages() {
+        return tests().stream()
+                .filter(TestResult::isInconclusive)
+                .map(TestResult::message)
+                .toList();
+    }
+
+    /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
+    public List<TestResult> tests() {
+        return tests(rows.stream()
+                .filter(row -> row.failing() == null || found == null)
+                .toList());
+    }
+
+    /** One result for each of the given presets, and one for each gap that concerns no single preset. */
+    private List<TestResult> tests(List<ExplorationResult> chosenRows) {
+        List<TestResult> tests = new ArrayList<>();
+        untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
+        chosenRows.forEach(row -> tests.add(test(row)));
+        if (!unreachableConditions().isEmpty()) {
+            // The condition may need a feature that these presets lack, so it shows no bug.
+            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, describeUnreachableConditions())));
+        }
+        if (!left.isEmpty()) {
+            tests.add(ModelVerdicts.judge(
+                    new Gaps("search", "interrupted before " + Phrases.count(left.size(), "preset"))));
+        }
+        return tests;
+    }
+
+    /** The verdict on one preset. */
+    TestResult test(ExplorationResult row) {
+        String name = row.question().preset().name();
+        return ModelVerdicts.judge(
+                row.failing() != null
+                        ? new Diverged(name, describeFailure())
+                        : new Explored(name, row.outcome().distinct(), gaps(row)));
+    }
+
+    /** The reasons why a preset without a failure is no pass. */
+    List<String> gaps(ExplorationResult row) {
+        List<String> gaps = new ArrayList<>();
+        // A preset that combines features, such as swap and fork, is meant to test how they interact.
+        if (row.featuresNeverTogether()) {
+            gaps.add("its features never acted on the same page");
+        }
+        // A widened preset has been made larger to reach some goal, such as two pages in swap at once.
+        Widening widening = row.question().preset().widening();
+        if (widening != null && row.isExhausted() && row.wideStates() == 0) {
+            gaps.add("it never had " + widening.goal());
+        }
+        if (!row.isExhausted()) {
+            gaps.add(describeLimit(row));
+        }
+        if (row.progressUndecided() > 0) {
+            gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
+        }
+        // The search was looking for one particular failure, and has passed over these.
+        if (row.unwanted() > 0) {
+            gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
+        }
+        if (!enabledButNeverRun(row).isEmpty()) {
+            gaps.add("enabled but never run: " + String.join(", ", enabledButNeverRun(row)));
+        }
+        return gaps;
+    }
+
     /** For a strict search that has visited all states and passed, the enabled operations that never ran. */
     private List<String> enabledButNeverRun(ExplorationResult row) {
         return strict && row.isExhausted() && row.failing() == null ? row.operationsNeverTaken() : List.of();
+    }
+
+    /** Says why a search has not visited every state. */
+    private static String describeLimit(ExplorationResult row) {
+        String reason = row.outcome().reason();
+        return reason == null
+                ? "the depth of " + row.question().depth() + " steps was reached"
+                : "stopped at depth " + row.depth() + ", " + reason;
     }
 
     /** The design's own conditions that hold in no state. Only a complete search can show that. */
@@ -82,7 +200,9 @@ public record ExploreReport(
                 + String.join(", ", unreachableConditions());
     }
 
-    /** The {@link #notes}, and one for each monitor in {@link #forReview}. */
+    // ---- parts of the printed report
+
+    /** The {@link #notes}, and one for each hardware monitor in {@link #forReview}. */
     public List<String> allNotes() {
         return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
                 .toList();
@@ -93,18 +213,14 @@ public record ExploreReport(
         return rows.stream().flatMap(row -> row.forReview().stream()).distinct().toList();
     }
 
-    /** The enabled operations that ran in no preset. */
-    public List<String> neverRan() {
-        return namesNeverCounted(ExplorationResult::taken);
-    }
-
     /** The trace of a violation in the specification itself, which has no counterexample file. */
     public List<String> traceOfSpecification() {
         List<String> lines = new ArrayList<>();
         for (ExplorationResult row : rows) {
             List<Op> failing = row.failing();
             SearchResult.Violation violation = row.outcome().violation();
-            if (failing != null && violation != null && row.question().design() == null) {
+            boolean isOfSpecificationAlone = row.question().design() == null;
+            if (failing != null && violation != null && isOfSpecificationAlone) {
                 lines.add(violation.property());
                 failing.forEach(op -> lines.add("  " + OpText.of(op)));
             }
@@ -112,7 +228,10 @@ public record ExploreReport(
         return lines;
     }
 
-    /** Whether and how progress was checked; empty after a failure. */
+    /**
+     * Says in which presets progress was proven: that calls in progress can finish, and that all memory can then be
+     * freed. Empty after a failure.
+     */
     List<String> progress() {
         if (hasFailed()) {
             return List.of();
@@ -138,42 +257,6 @@ public record ExploreReport(
         return lines;
     }
 
-    /** The last line. */
-    public String sentence() {
-        return verdictLine().text();
-    }
-
-    /** The two parts of the {@link #sentence}. */
-    public VerdictLine verdictLine() {
-        return new VerdictLine(verdict(), conclusion());
-    }
-
-    /** The reason for the verdict. */
-    public String conclusion() {
-        long states = rows.stream().mapToLong(row -> row.outcome().distinct()).sum();
-        if (verdict() == Verdict.PASS) {
-            return "all of " + Phrases.count(states, "state") + " in " + Phrases.count(rows.size(), "preset")
-                    + ", no divergence, deadlock or leak";
-        }
-        return hasFailed() ? describeFailure() : summariseInconclusive();
-    }
-
-    private String describeFailure() {
-        ExplorationResult last = rows.get(rows.size() - 1);
-        List<?> ops = found == null ? last.failing() : found.steps();
-        String steps = Phrases.count(ops == null ? 0 : ops.size(), "step");
-        String where = last.question().preset().name() + " in " + steps;
-        String breaks = found == null ? "" : ", " + found.divergence().brief();
-        return where + breaks + (file == null ? "" : "; see " + file);
-    }
-
-    private static String describeLimit(ExplorationResult row) {
-        String reason = row.outcome().reason();
-        return reason == null
-                ? "the depth of " + row.question().depth() + " steps was reached"
-                : "stopped at depth " + row.depth() + ", " + reason;
-    }
-
     /** The tables and inventories, for --verbose. */
     public List<String> lines() {
         return new ExploreText(this).lines();
@@ -182,6 +265,26 @@ public record ExploreReport(
     /** The JSON report. */
     public Record json() {
         return ExploreJson.of(this);
+    }
+
+    /** The rate of something that has happened {@code count} times in the search of a preset. */
+    static long perSecond(long count, ExplorationResult row) {
+        return row.nanos() == 0 ? 0 : Math.round(count * 1e9 / row.nanos());
+    }
+
+    /** Why the search of a preset ended, as tables show it. */
+    public String outcome(ExplorationResult row) {
+        if (row.failing() != null) {
+            return test(row).verdict().name();
+        }
+        return row.isExhausted() ? "exhausted" : "limit";
+    }
+
+    // ---- coverage
+
+    /** The enabled operations that ran in no preset. */
+    public List<String> neverRan() {
+        return namesNeverCounted(ExplorationResult::taken);
     }
 
     /** Enabled operations, property preconditions and races that no preset reached. */
@@ -214,7 +317,7 @@ public record ExploreReport(
         return sum;
     }
 
-    /** The names common to all presets. */
+    /** The names that {@code names} gives for every preset. */
     private List<String> commonToAllPresets(Function<ExplorationResult, List<String>> names) {
         List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
         rows.forEach(row -> common.retainAll(names.apply(row)));
@@ -229,89 +332,5 @@ public record ExploreReport(
     /** Coverage counters, summed over all presets. */
     public Map<String, Long> coverageCounts() {
         return sum(ExplorationResult::coverageCounts);
-    }
-
-    /** The rate of something that has happened {@code count} times in the search of a preset. */
-    static long perSecond(long count, ExplorationResult row) {
-        return row.nanos() == 0 ? 0 : Math.round(count * 1e9 / row.nanos());
-    }
-
-    private String summariseInconclusive() {
-        List<String> reasons = inconclusiveMessages();
-        if (reasons.size() <= MAX_REASONS) {
-            return String.join("; ", reasons);
-        }
-        return String.join("; ", reasons.subList(0, MAX_REASONS)) + "; and " + (reasons.size() - MAX_REASONS) + " more";
-    }
-
-    private List<String> inconclusiveMessages() {
-        return tests().stream()
-                .filter(TestResult::isInconclusive)
-                .map(TestResult::message)
-                .toList();
-    }
-
-    /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
-    public List<TestResult> tests() {
-        return tests(rows.stream()
-                .filter(row -> row.failing() == null || found == null)
-                .toList());
-    }
-
-    private List<TestResult> tests(List<ExplorationResult> chosenRows) {
-        List<TestResult> tests = new ArrayList<>();
-        untested.forEach(reason -> tests.add(ModelVerdicts.judge(new Gaps("coverage", reason))));
-        chosenRows.forEach(row -> tests.add(test(row)));
-        if (!unreachableConditions().isEmpty()) {
-            // The condition may need a feature that these presets lack, so it shows no bug.
-            tests.add(ModelVerdicts.judge(new Gaps(SOMETIMES, describeUnreachableConditions())));
-        }
-        if (!left.isEmpty()) {
-            tests.add(ModelVerdicts.judge(
-                    new Gaps("search", "interrupted before " + Phrases.count(left.size(), "preset"))));
-        }
-        return tests;
-    }
-
-    /** The verdict on one preset. */
-    TestResult test(ExplorationResult row) {
-        String name = row.question().preset().name();
-        return ModelVerdicts.judge(
-                row.failing() != null
-                        ? new Diverged(name, describeFailure())
-                        : new Explored(name, row.outcome().distinct(), gaps(row)));
-    }
-
-    /** The reasons why a preset without a failure is no pass. */
-    List<String> gaps(ExplorationResult row) {
-        List<String> gaps = new ArrayList<>();
-        if (row.featuresNeverTogether()) {
-            gaps.add("its features never acted on the same page");
-        }
-        Widening widening = row.question().preset().widening();
-        if (widening != null && row.isExhausted() && row.wideStates() == 0) {
-            gaps.add("it never had " + widening.goal());
-        }
-        if (!row.isExhausted()) {
-            gaps.add(describeLimit(row));
-        }
-        if (row.progressUndecided() > 0) {
-            gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
-        }
-        if (row.unwanted() > 0) {
-            gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
-        }
-        if (!enabledButNeverRun(row).isEmpty()) {
-            gaps.add("enabled but never run: " + String.join(", ", enabledButNeverRun(row)));
-        }
-        return gaps;
-    }
-
-    /** Why the search of a preset ended, as tables show it. */
-    public String outcome(ExplorationResult row) {
-        if (row.failing() != null) {
-            return test(row).verdict().name();
-        }
-        return row.isExhausted() ? "exhausted" : "limit";
     }
 }

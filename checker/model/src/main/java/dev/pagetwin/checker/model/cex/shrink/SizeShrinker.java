@@ -9,43 +9,17 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.ModelSize;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
-import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
-import dev.pagetwin.spec.op.access.Fault;
-import dev.pagetwin.spec.op.access.Stg;
-import dev.pagetwin.spec.op.access.TagHeap;
-import dev.pagetwin.spec.op.access.TagRange;
-import dev.pagetwin.spec.op.catalog.Finishing;
-import dev.pagetwin.spec.op.catalog.OpKind;
-import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.op.fork.Fork;
-import dev.pagetwin.spec.op.large.Large;
-import dev.pagetwin.spec.op.shmem.Shmem;
-import dev.pagetwin.spec.op.vma.Mmap;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.MmId;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.function.BiFunction;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import org.eclipse.collections.api.bag.Bag;
-import org.eclipse.collections.api.factory.Bags;
 
 /**
  * The first stage of shrinking, for a failing run that is long or has a large machine. The {@link Minimiser}, which
@@ -59,9 +33,9 @@ import org.eclipse.collections.api.factory.Bags;
  *   <li>It lowers each bound of the machine, such as the number of slots, by bisection.
  * </ol>
  *
- * <p>Each edit is kept only if the run still has the same failure. The effort is limited by a budget of <em>work</em>.
- * Its unit is the comparison of one <em>entry</em> of the machine's state, such as a PTE or a slot. The budget is
- * renewed whenever the run has become clearly smaller.
+ * <p>Each edit yields a <em>candidate</em> run, which {@link #offer} keeps only if it still has the same failure. The
+ * effort is limited by a budget of <em>work</em>. Its unit is the comparison of one <em>entry</em> of the machine's
+ * state, such as a PTE or a slot. The budget is renewed whenever the run has become clearly smaller.
  */
 public final class SizeShrinker {
     /** Beyond so many steps, changing single steps and arguments takes minutes, and makes the run no easier to read. */
@@ -88,7 +62,7 @@ public final class SizeShrinker {
     /** So many steps at the end of a candidate get every check. The steps before them are brief. */
     private static final int THOROUGH_STEPS = 4;
 
-    /** Runs up to these sizes are readable as they are. */
+    /** A machine with at most so many entries, and so many tag granules in a page, needs no shrinking. */
     private static final int TINY_ENTRIES = 32;
 
     private static final int TINY_GRANULES = 4;
@@ -98,40 +72,17 @@ public final class SizeShrinker {
     private static final int MORE_CHUNKS = 16;
     private static final int DOWN_TO_SINGLE_GROUPS = Integer.MAX_VALUE;
 
-    /**
-     * One bound of the machine that can be lowered.
-     *
-     * @param value reads the bound
-     * @param least its lowest useful value. Frames and slots keep a spare one, which the later search for the failure's
-     *     user-visible effect needs
-     * @param resize returns a copy of the bounds with another value
-     */
-    private record Dimension(ToIntFunction<Bounds> value, int least, BiFunction<Bounds, Integer, Bounds> resize) {}
-
-    private static final List<Dimension> DIMENSIONS = List.of(
-            new Dimension(Bounds::granules, 1, Bounds::withGranules),
-            new Dimension(Bounds::mms, 1, (b, mms) -> b.withSizes(mms, b.vas(), b.slots())),
-            new Dimension(Bounds::devices, 1, Bounds::withDevices),
-            new Dimension(
-                    Bounds::order,
-                    0,
-                    SizeShrinker::withFolioOrder),
-            new Dimension(Bounds::slots, 2, (b, slots) -> b.withSizes(b.mms(), b.vas(), slots)),
-            new Dimension(
-                    b -> b.vas() / b.contPtes(),
-                    1,
-                    (b, blocks) -> b.withSizes(b.mms(), blocks * b.contPtes(), b.slots())),
-            new Dimension(Bounds::offsets, 0, Bounds::withOffsets),
-            new Dimension(SizeShrinker::tagBlocks, 1, SizeShrinker::withTagBlocks),
-            new Dimension(Bounds::pages, 2, Bounds::withPages));
-
     private final Design design;
     private final Compare compare;
     private final FailureIdentity wantedFailure;
     private final Predicate<Op> allowed;
     private final Stop stop;
+
+    /** The smallest run so far that has the wanted failure. */
     private SizedRun best;
     private long workLeft = WORK_BUDGET;
+
+    /** The {@link #sizeOf size} of the best run when it last became clearly smaller. */
     private long sizeAtLastProgress;
 
     /** @param allowed the operations that the result may use */
@@ -161,10 +112,11 @@ public final class SizeShrinker {
         Bounds bounds = best.bounds();
         workLeft = best.ops().size() > LONG_RUN ? 0 : WORK_BUDGET;
         Trial trial = ops -> {
-            charge(bounds, ops.size(), 0);
+            charge(bounds, ops.size(), /* briefSteps= */ 0);
             Run run =
                     Run.of(bounds, design, compare, ops.stream().filter(allowed).toList());
-            return isWanted(bounds, run) ? run : new Run(run.ops(), run.results(), null);
+            // Any other failure is shown to the minimiser as a run that passes.
+            return isWanted(bounds, run) ? run : new Run(run.ops(), run.results(), /* divergence= */ null);
         };
         try {
             return Minimiser.minimise(
@@ -185,48 +137,56 @@ public final class SizeShrinker {
     /** Returns a run with the same failure at its last step. A replay with every check may find the failure earlier. */
     public SizedRun shrink() {
         offer(best.withOnlyTheLastRace());
-        offer(new SizedRun(
-                best.bounds(), best.ops().stream().map(Raced::without).toList()));
+        List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
+        offer(new SizedRun(best.bounds(), withoutRaces));
         // A small preset keeps the swap device that its name implies. A stress run drew its device at random.
         if (ModelSize.isLarge(best.bounds())) {
             offer(best.onSynchronousDevice());
         }
         SizedRun before = null;
         boolean isFirstPass = true;
+        // Each accepted edit replaces best by a new object, so the loop ends after a pass without any.
         while (best != before) {
             before = best;
-            // Coarse passes come first: trying each page alone can use up the budget without any gain.
-            dropGroups(StepGroupings::byRound, MORE_CHUNKS);
-            dropGroups(StepGroupings::byTags, FEW_CHUNKS);
-            dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
-            dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
-            dropGroups(StepGroupings::byPage, MORE_CHUNKS);
-            dropRaces();
-            if (best.bounds().order() > 0 && best.bounds().cont() == 0) {
-                offer(best.withFoliosAsPages());
-            }
+            // Coarse edits come first: trying each page alone can use up the budget without any gain.
+            tryCoarseEdits();
             if (isFirstPass) {
-                // On a huge machine, the passes above may have spent the budget on a few trials. Renew it, so that the
+                // On a huge machine, the edits above may have spent the budget on a few trials. Renew it, so that the
                 // machine can shrink and make all later trials cheap.
                 workLeft = WORK_BUDGET;
                 isFirstPass = false;
             }
-            renumber();
-            DIMENSIONS.forEach(this::lowerBound);
-            while (best.bounds().cont() > 2 && best.bounds().regions().isEmpty() && offer(best.withHalvedBlocks())) {
-                renumber();
-            }
+            shrinkMachine();
             if (best == before) {
-                dropGroups(StepGroupings::byAddress, DOWN_TO_SINGLE_GROUPS);
-                dropGroups(StepGroupings::byPage, DOWN_TO_SINGLE_GROUPS);
-                dropGroups(StepGroupings::byCall, DOWN_TO_SINGLE_GROUPS);
-                dropGroups(StepGroupings::byStep, DOWN_TO_SINGLE_GROUPS);
+                dropSingleGroups();
             }
         }
         return best;
     }
 
     // ---- steps
+
+    /** Tries the edits that remove much at once: large chunks of steps, many races, or all large folios. */
+    private void tryCoarseEdits() {
+        dropGroups(StepGroupings::byRound, MORE_CHUNKS);
+        dropGroups(StepGroupings::byTags, FEW_CHUNKS);
+        dropGroups(StepGroupings::byAddress, FEW_CHUNKS);
+        dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byPage, MORE_CHUNKS);
+        dropRaces();
+        boolean hasLargeFoliosWithoutContpte = best.bounds().order() > 0 && best.bounds().cont() == 0;
+        if (hasLargeFoliosWithoutContpte) {
+            offer(best.withFoliosAsPages());
+        }
+    }
+
+    /** Tries to drop as little as one address, page, call or step. That takes many trials. */
+    private void dropSingleGroups() {
+        dropGroups(StepGroupings::byAddress, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byPage, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byCall, DOWN_TO_SINGLE_GROUPS);
+        dropGroups(StepGroupings::byStep, DOWN_TO_SINGLE_GROUPS);
+    }
 
     /**
      * Tries to remove each half of the groups, then each quarter, and so on, always starting at the end.
@@ -275,12 +235,27 @@ public final class SizeShrinker {
 
     // ---- sizes
 
+    /** Renumbers the ids, lowers each bound, and then halves the contpte blocks for as long as the failure remains. */
+    private void shrinkMachine() {
+        renumber();
+        MachineDimension.ALL.forEach(this::lowerBound);
+        while (canHalveContpteBlocks(best.bounds()) && offer(best.withHalvedBlocks())) {
+            renumber();
+        }
+    }
+
+    /** Blocks keep at least 2 PTEs, and are left alone on a machine with dynamic tag storage. */
+    private static boolean canHalveContpteBlocks(Bounds bounds) {
+        return bounds.cont() > 2 && bounds.regions().isEmpty();
+    }
+
     /**
      * Closes the gaps between the ids of each type. If that loses the failure, tries to shift them all down instead.
      */
     private void renumber() {
         int folio = 1 << best.bounds().order();
         for (Class<? extends Id> type : List.of(MmId.class, Va.class, Pfn.class, SlotId.class)) {
+            // Ids move in aligned groups, which keeps large folios whole.
             int group = type == MmId.class ? 1 : folio;
             if (!offer(best.compacted(type, group))) {
                 offer(best.shifted(type, group));
@@ -291,12 +266,13 @@ public final class SizeShrinker {
     /**
      * Lowers one bound as far as the failure remains. Tries the least value, which most bugs allow, and then bisects.
      */
-    private void lowerBound(Dimension dimension) {
+    private void lowerBound(MachineDimension dimension) {
         int tooLow = dimension.least() - 1;
         int tried = dimension.least();
         while (tried > tooLow && tried < dimension.value().applyAsInt(best.bounds()) && workLeft > 0) {
             Bounds lower = boundsWith(dimension, tried);
-            if (lower == null || design.skipReason(lower) != null || !offer(best.within(lower))) {
+            boolean isAccepted = lower != null && design.skipReason(lower) == null && offer(best.within(lower));
+            if (!isAccepted) {
                 tooLow = tried;
             }
             tried = (tooLow + dimension.value().applyAsInt(best.bounds())) / 2;
@@ -304,33 +280,12 @@ public final class SizeShrinker {
     }
 
     /** The best run's bounds with one of them changed. Null if the new value contradicts another bound. */
-    private @Nullable Bounds boundsWith(Dimension dimension, int value) {
+    private @Nullable Bounds boundsWith(MachineDimension dimension, int value) {
         try {
             return dimension.resize().apply(best.bounds(), value);
         } catch (IllegalArgumentException e) {
             return null;
         }
-    }
-
-    /** Sets the largest folio order, and shrinks a contpte block to fit into such a folio, though not below 2 PTEs. */
-    private static Bounds withFolioOrder(Bounds bounds, int order) {
-        int contPtes = bounds.cont() == 0 ? 0 : Math.min(bounds.cont(), Math.max(2, 1 << order));
-        return bounds.withOrder(order).withCont(contPtes);
-    }
-
-    /** The number of blocks of dynamic tag storage, or 0 unless the machine has exactly one region of it. */
-    private static int tagBlocks(Bounds bounds) {
-        return bounds.regions().size() == 1
-                ? bounds.regions().get(0).tagPages() / bounds.regions().get(0).blockPages()
-                : 0;
-    }
-
-    private static Bounds withTagBlocks(Bounds bounds, int blocks) {
-        Region old = bounds.regions().get(0);
-        int tagPages = blocks * old.blockPages();
-        int dataPages = tagPages * old.ratio();
-        return bounds.withRegions(List.of(new Region(
-                old.memStart(), dataPages, old.memStart() + dataPages, tagPages, old.blockPages(), old.ratio())));
     }
 
     /** Accepts the candidate, without its rejected steps, if it has the same failure. */
@@ -339,15 +294,20 @@ public final class SizeShrinker {
         if (run == null) {
             return false;
         }
-        List<Op> effective = ShortestRun.withoutRejected(run);
-        Run stripped =
-                effective.size() < run.ops().size() ? attempt(new SizedRun(candidate.bounds(), effective)) : null;
-        best = new SizedRun(candidate.bounds(), stripped == null ? run.ops() : stripped.ops());
-        if (sizeOf(best) < sizeAtLastProgress - sizeAtLastProgress / PROGRESS_ONE_IN) {
+        best = new SizedRun(candidate.bounds(), withoutRejectedSteps(candidate.bounds(), run));
+        boolean isClearlySmaller = sizeOf(best) < sizeAtLastProgress - sizeAtLastProgress / PROGRESS_ONE_IN;
+        if (isClearlySmaller) {
             sizeAtLastProgress = sizeOf(best);
             workLeft = WORK_BUDGET;
         }
         return true;
+    }
+
+    /** The steps of a failing run without the rejected ones, if they still fail; otherwise all its steps. */
+    private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
+        List<Op> effective = ShortestRun.withoutRejected(run);
+        Run stripped = effective.size() < run.ops().size() ? attempt(new SizedRun(bounds, effective)) : null;
+        return stripped == null ? run.ops() : stripped.ops();
     }
 
     private static long sizeOf(SizedRun run) {
@@ -363,7 +323,10 @@ public final class SizeShrinker {
             // Frames cost several times as much as empty PTEs and slots, the more so in large folios.
             comparisonWork += (long) bounds.pages() * (FRAME_WORK + bounds.order());
         }
-        long work = (long) steps * STEP_WORK + briefSteps * comparisonWork / BRIEF_ONE_IN + (steps - briefSteps) * comparisonWork;
+        long briefWork = briefSteps * comparisonWork / BRIEF_ONE_IN;
+        long thoroughWork = (steps - briefSteps) * comparisonWork;
+        long work = (long) steps * STEP_WORK + briefWork + thoroughWork;
+        // A slow design, such as one written in C, is charged more, but only on a large machine or with many granules.
         boolean countsDesignSpeed = ModelSize.isLarge(bounds) || bounds.granules() > TINY_GRANULES;
         workLeft -= countsDesignSpeed ? work * design.stepCost() : work;
     }

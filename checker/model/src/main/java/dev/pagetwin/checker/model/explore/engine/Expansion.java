@@ -9,12 +9,18 @@ import java.util.Arrays;
  * successors. It counts the transitions, records violations, drops most duplicates, and collects the remaining
  * successors. At the end of the chunk it sorts them by hash partition into a {@link Successors} batch, which
  * {@link SliceWork} sends to the slices that own them.
+ *
+ * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. A successor's <em>origin</em>
+ * says how it was reached: from which state of the chunk, by which action, and with which <em>ordinal</em>, the index
+ * of the transition among those of that state.
  */
 final class Expansion implements Sink {
+    /** The number of entries in {@link #recentKeys}; a power of two. */
     private static final int RECENT_SLOTS = 1 << 13;
 
+    /** The number of successors for which the arrays have room at first. */
     private static final int INITIAL_CAPACITY = 1 << 10;
-    
+
     private final Expander expander;
     private final Violations violations;
     private final Tally tally;
@@ -28,6 +34,7 @@ final class Expansion implements Sink {
     /** Log2 of the number of partitions. */
     private final int partitionBits;
 
+    /** How many of the collected successors belong to each partition. */
     private final int[] countByPartition;
 
     /** A direct-mapped cache of the keys that this chunk has produced, to drop duplicates early. */
@@ -41,6 +48,8 @@ final class Expansion implements Sink {
     private long[] origins;
     private int[] payloadOffsets;
     private int successorCount;
+
+    /** The batch for this chunk. Payloads go into it at once, and keys and origins at the chunk's end. */
     private Successors batchInProgress;
 
     /** The position of the chunk's first state in its level. */
@@ -94,7 +103,7 @@ final class Expansion implements Sink {
                 // A state of variable length is preceded by its length.
                 length = (int) words[at++];
             }
-            if (!expand(i, words, at, length)) {
+            if (!expandState(i, words, at, length)) {
                 break;
             }
             at += length;
@@ -103,7 +112,7 @@ final class Expansion implements Sink {
     }
 
     /** Expands the state with this index in the chunk. Returns false if the state itself violates a property. */
-    private boolean expand(int state, long[] words, int at, int length) {
+    private boolean expandState(int state, long[] words, int at, int length) {
         expander.load(words, at, length);
         if (expander.violation() != null) {
             violations.badState(firstPosition + state);
@@ -135,6 +144,7 @@ final class Expansion implements Sink {
         batchInProgress.fill(keys, origins, payloadOffsets, successorCount, countByPartition, partitionBits);
     }
 
+    /** Collects a successor that is its own key. */
     @Override
     public void next(int action, long key) {
         int successorOrdinal = nextOrdinal++;
@@ -157,7 +167,11 @@ final class Expansion implements Sink {
         successorCount = index + 1;
     }
 
-    /** @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs */
+    /**
+     * Collects a successor with the key {@code hi}, {@code lo}, and with its payload in {@code words}.
+     *
+     * @throws IllegalArgumentException if the model's states have a fixed length, and {@code length} differs
+     */
     @Override
     public void next(int action, long hi, long lo, long[] words, int from, int length) {
         if (payloadWords >= 0 && length != payloadWords) {
@@ -187,7 +201,10 @@ final class Expansion implements Sink {
         successorCount = index + 1;
     }
 
-    /** Whether the cache slot holds this key already. Stores the key there in any case. */
+    /**
+     * Whether the cache slot holds this key already. Stores the key there in any case. Zero marks an empty slot, so a
+     * zero key never counts as recent.
+     */
     private boolean isRecent(int slot, long hi, long lo) {
         if (keyWords == 1) {
             boolean same = recentKeys[slot] == lo && lo != 0;
@@ -209,6 +226,7 @@ final class Expansion implements Sink {
         }
     }
 
+    /** Enlarges the arrays of successors by half. */
     private void grow() {
         int size = origins.length + (origins.length >> 1);
         keys = Arrays.copyOf(keys, size * keyWords);

@@ -2,12 +2,10 @@ package dev.pagetwin.checker.model.explore.engine;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
-import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Does the work of one search level for a {@link Slice}, the share of the state space that one thread or Spark task
@@ -20,18 +18,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       builds the next slice. Its frontier consists of the remaining states.
  * </ol>
  *
+ * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. The <em>frontier</em> holds
+ * the states first reached at the previous level, in <em>chunks</em> of consecutive states. A message's
+ * <em>address</em> is its destination slice and a sequence number.
+ *
  * <p>{@link SuccessorMessage} defines the format of the messages, and {@link PartitionInbox} finds the new states.
  *
  * <p>Both phases depend only on their arguments, so Spark may repeat them. Neither thread-safe nor reentrant.
  */
 public final class SliceWork {
-    
-
     /** The number of received words to buffer before processing them. */
     private static final int MAX_BUFFERED_WORDS = 1 << 21;
 
     private final Model model;
     private final int partitions;
+
+    /** Log2 of {@link #partitions}. */
     private final int partitionBits;
     private final int slices;
 
@@ -46,8 +48,6 @@ public final class SliceWork {
 
     /** The successors of the chunk that was expanded last. */
     private final Successors successors;
-
-    
 
     /**
      * @param partitions a power of two; breaks ties between traces of equal length
@@ -66,7 +66,7 @@ public final class SliceWork {
         this.payloadWords = model.payloadWords();
         this.expansion = new Expansion(model, partitionBits, violations);
         this.successors = new Successors(keyWords, payloadWords != 0);
-        
+
     }
 
     /** The slice before the first level. */
@@ -115,6 +115,7 @@ public final class SliceWork {
         /** The index of the next frontier chunk to expand. */
         private int chunk;
 
+        /** Whether the last message, with the slice's statistics, has been added to {@link #ready}. */
         private boolean reportQueued;
 
         private Outbox(Slice slice, SentKeys sent) {
@@ -131,8 +132,8 @@ public final class SliceWork {
                     sent.dropFrom(successors);
                     packMessages(ready);
                 } else {
-                    ready.add(new ShuffleMessage(
-                            ShuffleMessage.address(slice.number, ShuffleMessage.LAST), encodeReport()));
+                    long ownAddress = ShuffleMessage.address(slice.number, ShuffleMessage.LAST);
+                    ready.add(new ShuffleMessage(ownAddress, encodeReport()));
                     reportQueued = true;
                 }
             }
@@ -156,6 +157,7 @@ public final class SliceWork {
     /** Packs the successors into one message per destination slice. */
     private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
+            // The successors are sorted by partition, so those of one slice are adjacent.
             int from = successors.start(Slice.first(slice, slices, partitions));
             int end = successors.start(Slice.first(slice + 1, slices, partitions));
             if (from < end) {
@@ -167,9 +169,17 @@ public final class SliceWork {
 
     /** Builds the next slice from the previous one and its messages, which must be in address order. */
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
+        int partitionCount = before.links.length;
         Slice next = new Slice(
-                before.number, before.firstPartition, before.links.length, model.actions().size());
+                before.number, before.firstPartition, partitionCount, model.actions().size());
         PartitionInbox[] inboxes = newInboxes(before);
+        receive(messages, inboxes, before.firstPartition, next);
+        buildFrontier(inboxes, before, next);
+        return next;
+    }
+
+    /** Sorts the successors in the messages into the inboxes, and stores the slice's own report in {@code next}. */
+    private void receive(Iterator<ShuffleMessage> messages, PartitionInbox[] inboxes, int firstPartition, Slice next) {
         List<SuccessorMessage> buffered = new ArrayList<>();
         long bufferedWords = 0;
         while (messages.hasNext()) {
@@ -182,11 +192,15 @@ public final class SliceWork {
             buffered.add(new SuccessorMessage(message, keyWords, payloadWords));
             bufferedWords += message.words().length;
             if (bufferedWords > MAX_BUFFERED_WORDS) {
-                deliver(buffered, inboxes, before.firstPartition);
+                deliver(buffered, inboxes, firstPartition);
                 bufferedWords = 0;
             }
         }
-        deliver(buffered, inboxes, before.firstPartition);
+        deliver(buffered, inboxes, firstPartition);
+    }
+
+    /** Makes the states in the inboxes that were not visited before the frontier of {@code next}. */
+    private void buildFrontier(PartitionInbox[] inboxes, Slice before, Slice next) {
         Frontier frontier = new Frontier();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             Spool unvisited = inboxes[partitionIndex].takeUnvisited(before, next, partitionIndex);
@@ -195,7 +209,6 @@ public final class SliceWork {
             inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 0);
         }
         frontier.storeIn(next);
-        return next;
     }
 
     /** An empty inbox for each partition of the slice. Each expects twice as many states as its last frontier had. */
@@ -203,7 +216,8 @@ public final class SliceWork {
         PartitionInbox[] inboxes = new PartitionInbox[before.links.length];
         int[] states = new int[inboxes.length];
         for (int chunk = 0; chunk < before.chunks.length; chunk++) {
-            states[Links.partition(before.chunkPositions[chunk]) - before.firstPartition] += before.chunkSizes[chunk];
+            int partition = Links.partition(before.chunkPositions[chunk]);
+            states[partition - before.firstPartition] += before.chunkSizes[chunk];
         }
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 2 * states[partitionIndex]);
@@ -239,6 +253,4 @@ public final class SliceWork {
             next.chunks = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
         }
     }
-
-    
 }

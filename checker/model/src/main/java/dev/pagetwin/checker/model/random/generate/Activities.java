@@ -62,7 +62,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A process maps half of its address space, called its <em>range</em>. The other half is the target of mremap.
  *
  * <p>Three inherited helpers recur. {@code first} returns the first enabled one of some steps. {@code step} is the goal
- * of taking that one step. {@code withFrames} finds free frames for a step that allocates.
+ * of taking that one step. {@code withFrames} finds free frames for a step that allocates. {@code a.then(b)} is the
+ * goal that follows {@code a} and then {@code b}, and {@code a.once()} takes only one step of {@code a}.
+ *
+ * <p>A {@link Machine} named {@code m} is the state for which a method or goal is asked. Where a goal outlives that
+ * state, its own parameter is named {@code now}.
  */
 final class Activities extends KernelGoals {
     /** The kinds of activity. Those up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
@@ -118,12 +122,14 @@ final class Activities extends KernelGoals {
     static final Profile SYNC_DEVICE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, Profile.Device.SYNC);
 
+    /** An ordinary swap device: faults go through the swap cache, and freed slots wait in the slot cache. */
     static final Profile ASYNC_DEVICE =
             new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ true, Profile.Device.ASYNC);
 
     /** No activity on a folio of four pages needs more steps, unless it retries for ever. */
     static final int MOST_STEPS = 24;
 
+    /** The number of pages in the largest folio. */
     private final int folioPages;
 
     /** The pages that a process has mapped: half of its addresses, so that mremap can move them. */
@@ -158,6 +164,7 @@ final class Activities extends KernelGoals {
     Goal begin(Activity activity, Machine m) {
         int page = rangePages - 1 - activity.page();
         MmId mm = activity.mm();
+        // The range begins at the lowest mapped address.
         Va start = m.alive(mm) ? m.mm(mm).vmas().first(vma -> true) : null;
         if (start == null) {
             return Goal.REACHED;
@@ -165,6 +172,7 @@ final class Activities extends KernelGoals {
         boolean isPageMapped = m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page));
         Va va = isPageMapped ? start.plus(page) : start;
         if (activity.kind().isOfProcess()) {
+            // A process that holds its mmap lock is in another call, and cannot begin this one.
             return m.mmapLocked(mm) ? Goal.REACHED : processGoal(activity.kind(), m, mm, start, va);
         }
         return kernelGoal(activity.kind(), m, mm, va);
@@ -175,35 +183,42 @@ final class Activities extends KernelGoals {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
             case READ -> faultIn(mm, va, /* write= */ false, Goal.REACHED);
-            case READ_BYPASSING_SWAP_CACHE ->
-                faultIn(
-                        mm,
-                        va,
-                        /* write= */ false,
-                        now -> withFrames(now, 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true)));
+            case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
             case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
             case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
             case GUP_WRITE -> step(new GupWrite(mm, va, 1));
-            case FORK ->
-                call(
-                        mm,
-                        m.bounds().mmIds().stream()
-                                .map(child -> new Fork(mm, child))
-                                .toArray(Op[]::new));
+            case FORK -> fork(m, mm);
             case MOVE -> move(mm, start, va);
             case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
-            case DISCARD -> call(mm, offset == null ? new Madvise(mm, va, 1, Advice.DONTNEED) : new Punch(offset));
+            case DISCARD -> discard(mm, va, offset);
             default -> Goal.REACHED;
         };
     }
 
+    /** Forks into the first process id that is free. */
+    private Goal fork(Machine m, MmId mm) {
+        Op[] forks = m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
+        return call(mm, forks);
+    }
+
+    /** Drops a page: a private one with {@code MADV_DONTNEED}, and a shmem page by punching a hole at its offset. */
+    private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
+        return call(mm, offset == null ? new Madvise(mm, va, 1, Advice.DONTNEED) : new Punch(offset));
+    }
+
     /** Moves the range to the other half of the addresses; or one page, if the range has several VMAs. */
     private Goal move(MmId mm, Va start, Va va) {
-        return call(
-                mm,
-                new Mremap(mm, start, rangePages, rangePages, Va.of(start.index() < rangePages ? rangePages : 0)),
-                new Mremap(mm, va, 1, 1, Va.of((va.index() + rangePages) % (2 * rangePages))));
+        Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
+        Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
+        Op moveRange = new Mremap(mm, start, rangePages, rangePages, otherHalf);
+        Op movePage = new Mremap(mm, va, 1, 1, samePageInOtherHalf);
+        return call(mm, moveRange, movePage);
+    }
+
+    /** The step of a swap fault that reads one page without the swap cache, or null if that is not possible. */
+    private @Nullable Op bypassingSwapInStep(Machine m, MmId mm) {
+        return withFrames(m, /* order= */ 0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
     }
 
     /** The next step of a swap fault that reads and maps a whole large folio, or null if neither is possible. */
@@ -233,7 +248,8 @@ final class Activities extends KernelGoals {
             return swapoff(m, mm, va);
         }
         if (page == null) {
-            Goal read = now -> slot == null ? null : withFrames(now, 0, frame -> new Readahead(slot, frame));
+            // The page is not in memory, so only readahead applies.
+            Goal read = now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
             return kind == Kind.READAHEAD ? read.once() : Goal.REACHED;
         }
         Pfn head = m.head(page);
@@ -308,6 +324,7 @@ final class Activities extends KernelGoals {
                 mm, new Mprotect(mm, va, 1, Prot.NONE, m.mm(mm).vmas().at(va).mte()));
     }
 
+    /** Pins a page for writing, or else for reading. */
     Goal pin(MmId mm, Va va) {
         return step(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
     }
@@ -342,13 +359,17 @@ final class Activities extends KernelGoals {
                 return null;
             }
             if (m.mmapLocked(mm)) {
+                // A fault or another call is in progress: continue it.
                 Op chosen = preferred.next(m);
                 return chosen != null ? chosen : callStep(m, mm);
             }
-            return m.mm(mm).vmas().has(va) && access.guard(m) != null ? fault(m, mm, va, write) : null;
+            // The access needs a fault for as long as the specification rejects it.
+            boolean needsFault = m.mm(mm).vmas().has(va) && access.guard(m) != null;
+            return needsFault ? fault(m, mm, va, write) : null;
         };
     }
 
+    /** Faults in a whole large folio where that is possible, and a single page otherwise. */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
         int order = m.bounds().order();
@@ -386,6 +407,7 @@ final class Activities extends KernelGoals {
         if (slotAt(m, mm, va) == null) {
             return Goal.REACHED;
         }
+        // Takes one folio out of the swap cache: the first for which that is possible.
         Goal freeSwap = now ->
                 first(now, now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new));
         return step(new Swapoff(device))
@@ -395,11 +417,13 @@ final class Activities extends KernelGoals {
                 .then(step(new Swapon(device)));
     }
 
+    /** Isolates a folio, allocates its destination, and only then unmaps and copies it. */
     private Goal migrateAllocatingFirst(Machine m, Pfn head) {
         Goal allocate = now -> withFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
-        Goal copy = now -> now.free(head) || !now.folio(head).awaitsCopy()
-                ? null
-                : first(now, new Migrate.Copy(head, now.folio(head).destination()));
+        Goal copy = now -> {
+            boolean awaitsCopy = !now.free(head) && now.folio(head).awaitsCopy();
+            return awaitsCopy ? first(now, new Migrate.Copy(head, now.folio(head).destination())) : null;
+        };
         return step(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
     }
 
@@ -417,6 +441,7 @@ final class Activities extends KernelGoals {
                 .then(this::endMigration);
     }
 
+    /** The next step of any folio that a migration has locked, or null if there is none. */
     private @Nullable Op endMigration(Machine m) {
         for (Pfn head : m.folios().keys()) {
             Op op = m.folio(head).lock() == FolioLock.MIGRATION ? folioStep(m, head) : null;

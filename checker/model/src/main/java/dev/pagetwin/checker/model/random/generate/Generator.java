@@ -51,6 +51,9 @@ public final class Generator {
      */
     private static final int CLOSES_ONE_IN = 8;
 
+    /** A goal is followed for a random number of steps, up to so many for each page of the largest folio. */
+    private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
+
     private static final int NEAR_MISS_ONE_IN = 25;
 
     /** A near miss is the best of at most so many random steps. */
@@ -79,16 +82,18 @@ public final class Generator {
             if (!preset.enables(kind)) {
                 continue;
             }
-            List<List<@Nullable Object>> values = new ArrayList<>();
+            List<List<@Nullable Object>> valuesByArgument = new ArrayList<>();
             for (OpKind.Arg arg : kind.args()) {
                 List<@Nullable Object> enabled = domain.apply(arg);
+                // A preset names an argument whose values it restricts as "operation argument".
                 if (!restricted.isEmpty() && restricted.contains(kind.name() + " " + arg.name())) {
                     enabled.removeIf(value -> !preset.enables(kind, arg, value));
                 }
-                values.add(enabled);
+                valuesByArgument.add(enabled);
             }
-            if (!values.contains(List.of())) {
-                OpTable table = new OpTable(kind, values);
+            boolean eachArgumentHasValue = !valuesByArgument.contains(List.of());
+            if (eachArgumentHasValue) {
+                OpTable table = new OpTable(kind, valuesByArgument);
                 tables.add(table);
                 tablesByKind.put(kind, table);
             }
@@ -122,12 +127,13 @@ public final class Generator {
         return preset;
     }
 
+    /** Whether this generator could draw the step. */
     private boolean contains(Op op) {
         OpTable table = tablesByKind.get(Ops.kindOf(op));
         return table != null && table.contains(op);
     }
 
-    /** One random run. */
+    /** The source of steps of one run, with the configuration that the run has drawn. Not thread-safe. */
     public final class RandomRun {
         private final RandomNumbers random;
         private final Predicate<Op> allowed;
@@ -151,10 +157,13 @@ public final class Generator {
             this.random = random;
             this.allowed = allowed;
             this.goals = new RandomGoals(preset, allowed.and(Generator.this::contains), random);
+            // Two nested draws make short runs more likely than long ones.
             this.length = MIN_RUN_LENGTH + random.nextInt(1 + random.nextInt(MAX_RUN_LENGTH - MIN_RUN_LENGTH));
             this.failsOneIn = random.oneIn(4) ? 2 : 8;
             boolean favoursRaces = random.oneIn(3);
+            // A run that favours races picks few goals, and so leaves more steps to the weights.
             this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
+            // Some runs switch off a few kinds of operation. A preset with all optional paths also loses half of those.
             boolean dropsKinds = random.oneIn(3);
             boolean dropsPaths = preset.paths().equals(Preset.MORE);
             Map<String, Boolean> droppedPaths = new HashMap<>();
@@ -163,7 +172,7 @@ public final class Generator {
                 if (dropsKinds && random.oneIn(8)) {
                     continue;
                 }
-                // A path is a group of operations, such as all steps of migration. Half of the optional ones are off.
+                // A path is a group of operations, such as all steps of migration. MORE lists the optional ones.
                 boolean mayDropPath = dropsPaths && Preset.MORE.contains(kind.path());
                 boolean isPathDropped = mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
                 if (!isPathDropped) {
@@ -202,7 +211,7 @@ public final class Generator {
             Op op = goalStepsLeft-- > 0 ? goal.next(m) : null;
             if (op == null && random.oneIn(goalOneIn)) {
                 goal = goals.randomGoal(m);
-                goalStepsLeft = random.nextInt(12 << m.bounds().order());
+                goalStepsLeft = random.nextInt(MAX_GOAL_STEPS_PER_PAGE << m.bounds().order());
                 op = goal.next(m);
             }
             if (op == null) {
@@ -235,6 +244,7 @@ public final class Generator {
                 total -= remainingWeights[kind];
                 remainingWeights[kind] = 0;
             }
+            // No step was worth taking. Finish some work in progress, or else take the first enabled step after all.
             Op finishing = goals.finish().next(m);
             return finishing == null ? fallback : finishing;
         }
@@ -256,9 +266,8 @@ public final class Generator {
                 return random.oneIn(CLOSES_ONE_IN);
             }
             Outcome outcome = op.step(m);
-            return outcome.result() instanceof Result.Failed
-                    || !outcome.machine().equals(m)
-                    || random.oneIn(UNCHANGED_ONE_IN);
+            boolean hasEffect = outcome.result() instanceof Result.Failed || !outcome.machine().equals(m);
+            return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
         }
 
         /** Like {@link #next}, but now and then a step that is rejected, and must change nothing. */
@@ -289,7 +298,10 @@ public final class Generator {
          */
         Op probe(boolean inCall) {
             OpTable table = random.pick(tables);
-            return (inCall || !table.continuesCall() ? table : random.pick(tables)).any(random);
+            if (!inCall && table.continuesCall()) {
+                table = random.pick(tables);
+            }
+            return table.any(random);
         }
     }
 }

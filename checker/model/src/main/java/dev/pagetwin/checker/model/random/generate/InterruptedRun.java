@@ -42,6 +42,9 @@ import java.util.function.Predicate;
  *   <li>Read back and free everything, so that the next case can follow in the same run.
  * </ol>
  *
+ * <p>The cases are planned with {@link Activities#follow}, which takes up to so many steps of an activity on the
+ * specification alone, adds them to a list, and returns the state after them.
+ *
  * @param situation the kind of folio and machine
  * @param start the state in which the victim begins
  * @param inPairs whether there are also cases with two interrupting activities in a row
@@ -49,6 +52,10 @@ import java.util.function.Predicate;
 record InterruptedRun(Preset preset, Situation situation, Start start, Activity victim, boolean inPairs)
         implements ExhaustiveRun {
     private static final MmId FIRST_MM = MmId.of(0);
+
+    // The values for LiveRun.compareEvery: compare the states after each step, or leave those comparisons out.
+    private static final int EACH_STEP = 1;
+    private static final int NEVER = Integer.MAX_VALUE;
 
     /** A start state lies up to so many activities from a folio that was just written. */
     private static final int MAX_HISTORY_LENGTH = 3;
@@ -75,16 +82,18 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     static List<InterruptedRun> all(Design design) {
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
         List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
-                .filter(dimensions -> savesTags(design, dimensions))
-                .flatMap(dimensions -> runsIn(dimensions, design, /* historyLength= */ 1).stream())
+                .filter(situation -> savesTags(design, situation))
+                .flatMap(situation -> runsIn(situation, design, /* historyLength= */ 1).stream())
                 .filter(InterruptedRun::suspendsSwapFault)
                 .toList();
         Set<List<Object>> covered = new HashSet<>();
         swapFaults.forEach(run -> covered.addAll(run.pairsFor(design)));
 
-        List<InterruptedRun> candidates = Situation.covering(applies).stream()
-                .flatMap(dimensions -> runsIn(dimensions, design, savesTags(design, dimensions) ? MAX_HISTORY_LENGTH : 1).stream())
-                .toList();
+        List<InterruptedRun> candidates = new ArrayList<>();
+        for (Situation situation : Situation.covering(applies)) {
+            int historyLength = savesTags(design, situation) ? MAX_HISTORY_LENGTH : 1;
+            candidates.addAll(runsIn(situation, design, historyLength));
+        }
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
         runs.addAll(Pairs.choose(
                 candidates,
@@ -95,11 +104,12 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * Whether the design takes part in swap. One that has only hooks for tag storage does not, and cannot run without
-     * it. The folio's history in swap makes no difference to such a design.
+     * Whether the design takes part in swap. A design that has only hooks for dynamic tag storage does not, and the
+     * folio's history in swap makes no difference to it. Such a design is recognised by its refusing the same machine
+     * without dynamic tag storage.
      */
-    private static boolean savesTags(Design design, Situation dimensions) {
-        return design.skipReason(dimensions.bounds().withRegions(List.of())) == null;
+    private static boolean savesTags(Design design, Situation situation) {
+        return design.skipReason(situation.bounds().withRegions(List.of())) == null;
     }
 
     /** Whether the victim is a fault on a page that was just swapped out. */
@@ -108,21 +118,23 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /** All runs in a situation: one for each start state and each distinct victim that has more than one step. */
-    private static List<InterruptedRun> runsIn(Situation dimensions, Design design, int historyLength) {
-        String name = "races-" + Output.lower(dimensions.memory()).replace('_', '-');
+    private static List<InterruptedRun> runsIn(Situation situation, Design design, int historyLength) {
+        String name = "races-" + Output.lower(situation.memory()).replace('_', '-');
         Preset preset = DesignPresets.fitting(
-                new Preset(name, "short interruptions", dimensions.bounds(), Preset.MORE, Set.of()), design);
+                new Preset(name, "short interruptions", situation.bounds(), Preset.MORE, Set.of()), design);
         Activities activities = new Activities(preset.bounds());
         List<InterruptedRun> runs = new ArrayList<>();
-        for (Start start : dimensions.starts(preset.bounds(), activities, historyLength)) {
+        for (Start start : situation.starts(preset.bounds(), activities, historyLength)) {
             Set<List<Op>> seenVictimSteps = new HashSet<>();
             for (Activity victim : activities.in(start.state())) {
-                List<Op> uninterruptedSteps = new ArrayList<>();
-                if (victim.page() == 0 && !duplicatesFirstProcess(victim, start.state())) {
-                    follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
+                // Page 0 of an activity belongs to the folio under test. Any other is its neighbour's.
+                if (victim.page() != 0 || duplicatesFirstProcess(victim, start.state())) {
+                    continue;
                 }
+                List<Op> uninterruptedSteps = new ArrayList<>();
+                follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
                 if (uninterruptedSteps.size() > 1 && seenVictimSteps.add(uninterruptedSteps)) {
-                    runs.add(new InterruptedRun(preset, dimensions, start, victim, getsTwoInterruptions(dimensions, victim, design)));
+                    runs.add(new InterruptedRun(preset, situation, start, victim, getsTwoInterruptions(situation, victim, design)));
                 }
             }
         }
@@ -134,13 +146,15 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      * gets them, and no design written in C, whose steps are slow. An asynchronous device adds race windows only to a
      * swap-out, so its other victims need none.
      */
-    private static boolean getsTwoInterruptions(Situation dimensions, Activity victim, Design design) {
-        return dimensions.isPlain()
+    private static boolean getsTwoInterruptions(Situation situation, Activity victim, Design design) {
+        return situation.isPlain()
                 && design.stepCost() == 1
-                && (dimensions.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
+                && (situation.device() == Device.SYNC || victim.kind() == Kind.SWAP_OUT);
     }
 
-    /** The pairs of values that this run tests. */
+    /**
+     * The combinations of values that this run tests; see {@link Situation#pairs}. Each is only compared for equality.
+     */
     List<List<Object>> pairs() {
         List<List<Object>> pairs = new ArrayList<>(situation.pairs(List.of(start.history(), victim)));
         if (inPairs) {
@@ -179,18 +193,23 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         for (int window = 1; window < uninterruptedSteps.size(); window++) {
             Machine suspended = follow(activities.begin(victim, start), start, window, new ArrayList<>());
             for (List<Op> interruption : interruptions(activities, suspended, uninterruptedSteps.get(window))) {
-                List<Op> steps = new ArrayList<>();
-                Goal goal = activities.begin(victim, start);
-                Machine m = follow(goal, start, window, steps);
-                for (Op op : interruption) {
-                    steps.add(op);
-                    m = op.step(m).machine();
-                }
-                follow(goal, m, MOST_STEPS, steps);
-                cases.add(new Case(steps, window));
+                cases.add(caseOf(activities, window, interruption));
             }
         }
         return cases;
+    }
+
+    /** Suspends the victim after {@code window} steps, takes the steps of the interruption, and resumes the victim. */
+    private Case caseOf(Activities activities, int window, List<Op> interruption) {
+        List<Op> steps = new ArrayList<>();
+        Goal victimGoal = activities.begin(victim, start.state());
+        Machine m = follow(victimGoal, start.state(), window, steps);
+        for (Op op : interruption) {
+            steps.add(op);
+            m = op.step(m).machine();
+        }
+        follow(victimGoal, m, MOST_STEPS, steps);
+        return new Case(steps, window);
     }
 
     /**
@@ -228,24 +247,27 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */
     @Override
     public void run(LiveRun run) {
+        // The cleanup puts ordinary data into those frames of idle tag storage that the situation names.
         Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
             @Override
             protected List<Integer> framesForData(int blockPages) {
                 return situation.tagStorage().framesWithData;
             }
         });
-        int windowsChecked = 0;
+        int previousWindow = 0;
         for (Case interleaving : cases()) {
             // Cases with the same window share the steps before it, so only the first compares the states after each of
             // those. The cleanup reads all tags back, and compares only at its end.
-            run.compareEvery(interleaving.window() > windowsChecked ? 1 : Integer.MAX_VALUE);
-            windowsChecked = interleaving.window();
+            boolean isNewWindow = interleaving.window() > previousWindow;
+            run.compareEvery(isNewWindow ? EACH_STEP : NEVER);
+            previousWindow = interleaving.window();
             start.steps().forEach(run::takeIfEnabled);
             interleaving.steps().subList(0, interleaving.window()).forEach(run::takeIfEnabled);
-            run.compareEvery(1);
+            run.compareEvery(EACH_STEP);
             interleaving.steps().stream().skip(interleaving.window()).forEach(run::takeIfEnabled);
-            run.compareEvery(Integer.MAX_VALUE);
+            run.compareEvery(NEVER);
             cleanup.appendKeeping(FIRST_MM);
+            // The next case needs an empty machine.
             if (run.isOver() || !Cleanup.leftOver(run.machine()).isEmpty()) {
                 return;
             }

@@ -53,7 +53,36 @@ final class RandomGoals extends KernelGoals {
     /** Similar pages differ only in so many adjacent granules. */
     private static final int DIFFERING_GRANULES = 4;
 
+    /** An injected failure hits one of at most so many allocations for each page of the folio that is saved. */
     private static final int ALLOCATIONS_PER_PAGE = 4;
+
+    /** The patterns of tags that one step can store. A heap divides the page into objects, each with a tag. */
+    private enum StoredPattern {
+        ONE_GRANULE,
+        WHOLE_PAGE,
+        ANY_RANGE,
+        /** As many objects as the page has granules. */
+        FINEST_HEAP,
+        ANY_HEAP,
+        /** The heap that many pages of this run have in common. */
+        COMMON_HEAP,
+        HEAP_OF_ANY_SCALE
+    }
+
+    /** A pattern is drawn from this list, so one that is listed more often is more likely. */
+    private static final List<StoredPattern> WEIGHTED_PATTERNS = List.of(
+            StoredPattern.ONE_GRANULE,
+            StoredPattern.WHOLE_PAGE,
+            StoredPattern.ANY_RANGE,
+            StoredPattern.FINEST_HEAP,
+            StoredPattern.ANY_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.COMMON_HEAP,
+            StoredPattern.HEAP_OF_ANY_SCALE,
+            StoredPattern.HEAP_OF_ANY_SCALE,
+            StoredPattern.HEAP_OF_ANY_SCALE);
 
     private final Preset preset;
     private final RandomNumbers random;
@@ -66,14 +95,7 @@ final class RandomGoals extends KernelGoals {
 
     /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
-        this(
-                preset,
-                allowed,
-                random,
-                new Placement(
-                        preset.bounds().pages(), random.nextInt(preset.bounds().pages()), random.nextInt(2)),
-                new Placement(
-                        preset.bounds().slots(), random.nextInt(preset.bounds().slots()), random.nextInt(2)));
+        this(preset, allowed, random, randomPlacement(preset.bounds().pages(), random), randomPlacement(preset.bounds().slots(), random));
     }
 
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random, Placement frames, Placement slots) {
@@ -81,6 +103,11 @@ final class RandomGoals extends KernelGoals {
         this.preset = preset;
         this.random = random;
         this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
+    }
+
+    /** Allocates from {@code count} frames or slots. A freed one is either reused at once (stride 0), or not (1). */
+    private static Placement randomPlacement(int count, RandomNumbers random) {
+        return new Placement(count, /* first= */ random.nextInt(count), /* stride= */ random.nextInt(2));
     }
 
     /**
@@ -98,25 +125,27 @@ final class RandomGoals extends KernelGoals {
         Pfn page = m.mm(mm).page(va);
         SlotId slot = slotAt(m, mm, va);
         if (slot != null && random.oneIn(4)) {
+            // A page with a swap slot: bring it back by swapoff.
             return step(new Swapoff(m.bounds().swapDeviceOf(slot))).then(unuse(mm, va));
         }
         if (m.mm(mm).pmdMapped(va) && m.bounds().mms() > 1 && random.oneIn(4)) {
-            return writeAfterChildExits(
-                    mm,
-                    MmId.of((mm.index() + 1) % m.bounds().mms()),
-                    m.mm(mm).pagesAt(va).get(0));
+            MmId child = MmId.of((mm.index() + 1) % m.bounds().mms());
+            Va startOfPmd = m.mm(mm).pagesAt(va).get(0);
+            return writeAfterChildExits(mm, child, startOfPmd);
         }
         if (page != null && !m.mm(mm).vmas().at(va).mte() && random.oneIn(3)) {
+            // A resident page without tags: enable them, and write.
             List<Va> range = m.mm(mm).pagesAt(va);
             return step(new Mprotect(mm, range.get(0), range.size(), Prot.RW, /* mte= */ true))
                     .then(finish())
                     .then(write(mm, va));
         }
         if (page != null && m.folio(page).large() && preset.isOn("split") && random.oneIn(3)) {
-            // A split must keep the pages' own tags and flags apart, so they had better differ.
+            // Make one page differ first, to test that the split keeps each page's own tags and flags.
             return tagOnePage(m, mm, va).then(split(m.head(page), m.folio(page).order()));
         }
         if (page != null && m.bounds().cont() > 1 && random.oneIn(3)) {
+            // A machine with contpte: prepare the folio for a race with hardware.
             int indexInFolio = page.index() - m.head(page).index();
             Va folioStart = Va.of(Math.max(0, va.index() - indexInFolio));
             return perhapsClean(mm, folioStart);
@@ -179,82 +208,22 @@ final class RandomGoals extends KernelGoals {
                 : tagged;
     }
 
-    /**
-     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
-     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
-     * tags that differ from other pages' in only a few granules.
-     */
-    private Goal storeTags(MmId mm, Va va) {
-        int granules = preset.bounds().granules();
-        int highestTag = preset.bounds().tags() - 1;
-        int tag = random.nextBoolean()
-                ? random.pick(List.of(Math.min(1, highestTag), highestTag))
-                : random.nextInt(highestTag + 1);
-        if (granules >= MOST_STRIPES && random.oneIn(16)) {
-            return stripes(mm, va, tag);
-        }
-        if (granules >= MOST_STRIPES && random.oneIn(9)) {
-            return similarPage(mm, va, highestTag);
-        }
-        Op single = new Stg(mm, va, edgeOrAny(granules), tag);
-        Op preferred = switch (random.nextInt(12)) {
-            case 0 -> single;
-            case 1 -> new TagRange(mm, va, TagSpan.ALL, tag);
-            case 2 -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
-            case 3 -> new TagHeap(mm, va, granules, tag);
-            case 4 -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
-            case 5, 6, 7, 8 -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
-            default -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
-        };
-        return preset.enables(Ops.kindOf(preferred)) ? step(preferred, single) : step(single);
-    }
-
-    /** Tags one granule in each of some equal parts of a page, as a header in each object would. */
-    private Goal stripes(MmId mm, Va va, int tag) {
-        int granules = preset.bounds().granules();
-        int period = granules / (MOST_STRIPES >> random.nextInt(3));
-        Goal stripes = Goal.REACHED;
-        for (int granule = edgeOrAny(period); granule < granules; granule += period) {
-            stripes = stripes.then(step(new Stg(mm, va, granule, tag)));
-        }
-        return stripes;
-    }
-
-    /**
-     * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
-     * defeats weak checksums and partial comparisons.
-     */
-    private Goal similarPage(MmId mm, Va va, int highestTag) {
-        int first = objectsOfCommonPage % (preset.bounds().granules() / DIFFERING_GRANULES) * DIFFERING_GRANULES;
-        Goal page = Goal.REACHED;
-        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
-            int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
-            if (tag != 0) {
-                page = page.then(step(new Stg(mm, va, granule, tag)));
-            }
-        }
-        return page;
-    }
-
-    /** An index below {@code count}: the first, the last or a random one, with equal chance. */
-    private int edgeOrAny(int count) {
-        return random.pick(List.of(0, count - 1, random.nextInt(count)));
-    }
-
     /** Chooses the memory for a fault: sometimes a page of tag storage, otherwise a large folio if one fits. */
     @Override
     protected @Nullable Op anonymousFault(Machine m, MmId mm, Va va, boolean write) {
-        if (m.managed() && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
-            // Data in tag storage is what makes a later reservation hard.
+        boolean hasDynamicTagStorage = m.managed();
+        if (hasDynamicTagStorage && !m.mm(mm).vmas().at(va).mte() && random.nextBoolean()) {
+            // Untagged data in tag storage must be migrated away when that storage is needed for tags.
             Region region = random.pick(m.bounds().regions());
-            Op inStorage =
-                    first(m, new Fault(mm, va, write, Pfn.of(region.tagStart() + random.nextInt(region.tagPages()))));
+            Pfn storageFrame = Pfn.of(region.tagStart() + random.nextInt(region.tagPages()));
+            Op inStorage = first(m, new Fault(mm, va, write, storageFrame));
             if (inStorage != null) {
                 return inStorage;
             }
         }
         int largest = preset.isOn("large") ? m.bounds().order() : 0;
-        for (int tried = random.oneIn(3) ? random.nextInt(largest + 1) : largest; tried > 0; tried--) {
+        int firstOrderTried = random.oneIn(3) ? random.nextInt(largest + 1) : largest;
+        for (int tried = firstOrderTried; tried > 0; tried--) {
             int order = tried;
             Va folioStart = Va.of(va.index() - va.index() % (1 << order));
             Op large = withFrames(m, order, page -> new Large.Fault(mm, folioStart, order, page));
@@ -274,6 +243,75 @@ final class RandomGoals extends KernelGoals {
         return first(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
     }
 
+    // ---- patterns of tags
+
+    /**
+     * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
+     * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
+     * tags that differ from other pages' in only a few granules.
+     */
+    private Goal storeTags(MmId mm, Va va) {
+        int granules = preset.bounds().granules();
+        int highestTag = preset.bounds().tags() - 1;
+        // Half of the time, take an extreme: the lowest tag above 0, or the highest.
+        int tag = random.nextBoolean()
+                ? random.pick(List.of(Math.min(1, highestTag), highestTag))
+                : random.nextInt(highestTag + 1);
+        if (granules >= MOST_STRIPES && random.oneIn(16)) {
+            return stripes(mm, va, tag);
+        }
+        if (granules >= MOST_STRIPES && random.oneIn(9)) {
+            return similarPage(mm, va, highestTag);
+        }
+        Op single = new Stg(mm, va, edgeOrAny(granules), tag);
+        Op preferred = switch (WEIGHTED_PATTERNS.get(random.nextInt(WEIGHTED_PATTERNS.size()))) {
+            case ONE_GRANULE -> single;
+            case WHOLE_PAGE -> new TagRange(mm, va, TagSpan.ALL, tag);
+            case ANY_RANGE -> new TagRange(mm, va, random.pick(List.of(TagSpan.values())), tag);
+            case FINEST_HEAP -> new TagHeap(mm, va, granules, tag);
+            case ANY_HEAP -> new TagHeap(mm, va, 1 + random.nextInt(granules), highestTag);
+            case COMMON_HEAP -> new TagHeap(mm, va, objectsOfCommonPage, highestTag);
+            case HEAP_OF_ANY_SCALE -> new TagHeap(mm, va, random.ofAnyScale(granules), tag);
+        };
+        return preset.enables(Ops.kindOf(preferred)) ? step(preferred, single) : step(single);
+    }
+
+    /** Tags one granule in each of some equal parts of a page, as a header in each object would. */
+    private Goal stripes(MmId mm, Va va, int tag) {
+        int granules = preset.bounds().granules();
+        // The page gets 16, 8 or 4 stripes.
+        int stripeCount = MOST_STRIPES >> random.nextInt(3);
+        int period = granules / stripeCount;
+        Goal stripes = Goal.REACHED;
+        for (int granule = edgeOrAny(period); granule < granules; granule += period) {
+            stripes = stripes.then(step(new Stg(mm, va, granule, tag)));
+        }
+        return stripes;
+    }
+
+    /**
+     * Tags a few adjacent granules, the same ones throughout the run. The resulting pages are nearly equal, which
+     * defeats weak checksums and partial comparisons.
+     */
+    private Goal similarPage(MmId mm, Va va, int highestTag) {
+        int groups = preset.bounds().granules() / DIFFERING_GRANULES;
+        // Here objectsOfCommonPage serves only as a random number that is fixed for the run.
+        int first = objectsOfCommonPage % groups * DIFFERING_GRANULES;
+        Goal page = Goal.REACHED;
+        for (int granule = first; granule < first + DIFFERING_GRANULES; granule++) {
+            int tag = random.pick(List.of(0, Math.min(1, highestTag), highestTag, random.nextInt(highestTag + 1)));
+            if (tag != 0) {
+                page = page.then(step(new Stg(mm, va, granule, tag)));
+            }
+        }
+        return page;
+    }
+
+    /** An index below {@code count}: the first, the last or a random one, with equal chance. */
+    private int edgeOrAny(int count) {
+        return random.pick(List.of(0, count - 1, random.nextInt(count)));
+    }
+
     // ---- what the kernel does
 
     @Override
@@ -286,6 +324,7 @@ final class RandomGoals extends KernelGoals {
         return random.oneIn(4);
     }
 
+    /** Picks one frame of a tag storage block, or sometimes two, to hold ordinary data. */
     @Override
     protected List<Integer> framesForData(int blockPages) {
         return Stream.generate(() -> random.nextInt(blockPages))
@@ -309,6 +348,7 @@ final class RandomGoals extends KernelGoals {
         Goal plain = swapOut(page);
         return m -> {
             Op op = plain.next(m);
+            // Only a step that saves tags, and that is still enabled with a failure, can have one.
             if (op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
                 return withFailures(save, failing.get(), m);
             }
@@ -322,7 +362,8 @@ final class RandomGoals extends KernelGoals {
      */
     private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
         Op op = save.withTagalloc(failing);
-        return allowsAnyAllocations || op.step(m).result() instanceof Result.Failed ? op : save.withTagalloc(Op.Alloc.OK);
+        boolean mayInject = allowsAnyAllocations || op.step(m).result() instanceof Result.Failed;
+        return mayInject ? op : save.withTagalloc(Op.Alloc.OK);
     }
 
     /** Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few for each page. */
@@ -339,9 +380,9 @@ final class RandomGoals extends KernelGoals {
 
     /** Splits a large folio, into single pages or sometimes into smaller folios of order 2 or more. */
     private Goal split(Pfn head, int order) {
-        int into = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
+        int newOrder = order > 2 && random.nextBoolean() ? 2 + random.nextInt(order - 2) : 0;
         return freeze(head)
-                .then(step(new Split(head, /* busy= */ false, into, /* uneven= */ order > 2 && random.oneIn(3))))
+                .then(step(new Split(head, /* busy= */ false, newOrder, /* uneven= */ order > 2 && random.oneIn(3))))
                 .then(finish());
     }
 }

@@ -24,7 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Each component is one dimension of a table of test cases, and one situation is a <em>row</em> of that table. There
  * are too many rows to run, so {@link #covering} picks a few by pairwise testing: see {@link Pairs}.
  *
- * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}).
+ * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}). Those
+ * are reached by <em>activities</em>, such as a whole read or swap-out: see {@link Activities}.
  *
  * @param device the kind of swap device
  * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
@@ -32,6 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record Situation(
         Memory memory, Device device, TagStorage tagStorage, Tagging tagging, Place neighbour, Obstacle obstacle) {
+    /** What the folio is: one private anonymous page, one shmem page, or an anonymous folio of two pages. */
     enum Memory {
         PRIVATE,
         SHMEM,
@@ -79,6 +81,7 @@ record Situation(
         }
     }
 
+    /** Where the neighbour is. */
     enum Place {
         RESIDENT,
         IN_SWAP
@@ -112,6 +115,7 @@ record Situation(
      * @param history the activities that the folio has gone through since it was written
      */
     record Start(Machine state, List<Op> steps, List<Kind> history) {
+        /** The start state after the steps of a goal. The history stays as it is. */
         private Start then(Goal goal) {
             List<Op> longer = new ArrayList<>(steps);
             return new Start(Activities.follow(goal, state, Activities.MOST_STEPS, longer), longer, history);
@@ -140,6 +144,7 @@ record Situation(
             List<Situation> rows = Stream.of(Device.values())
                     .flatMap(device -> rowsOf(Memory.PRIVATE, device, storage).stream())
                     .filter(row -> row.obstacle == Obstacle.NONE && applies.test(row.bounds()))
+                    // Without a neighbour its place means nothing, so one of the two rows suffices.
                     .filter(row -> row.tagging.hasNeighbour() || row.neighbour == Place.RESIDENT)
                     .toList();
             if (!rows.isEmpty()) {
@@ -149,6 +154,7 @@ record Situation(
         return List.of();
     }
 
+    /** All rows that have these three values. */
     private static List<Situation> rowsOf(Memory memory, Device device, TagStorage storage) {
         List<Situation> rows = new ArrayList<>();
         for (Tagging tagging : Tagging.values()) {
@@ -165,11 +171,13 @@ record Situation(
     }
 
     /**
-     * The pairs of values that a run in this row tests. A pair is a list of two, and is only compared for equality.
+     * The pairs of values that a run in this row tests. A pair is a list of two, such as {@code [SHMEM, ASYNC]}, and is
+     * only compared for equality.
      *
      * <p>An obstacle ends calls before most other values matter, so a row with one counts only the pairs that contain
-     * the obstacle. Two combinations of values take code paths of their own. Each counts as an extra value, for which a
-     * string stands.
+     * the obstacle. Two combinations of values take code paths of their own: a {@link #isPlain plain} page on each kind
+     * of device, and an untagged page with dynamic tag storage. Each counts as an extra value, for which a string
+     * stands.
      *
      * @param further the run's values in further dimensions, which are paired too
      */
@@ -188,6 +196,10 @@ record Situation(
         if (tagging == Tagging.UNTAGGED && tagStorage != TagStorage.STATIC) {
             values.add("waits for tag storage once it gets tags");
         }
+        return allPairsOf(values);
+    }
+
+    private static List<List<Object>> allPairsOf(List<Object> values) {
         List<List<Object>> pairs = new ArrayList<>();
         for (int first = 0; first < values.size(); first++) {
             for (Object second : values.subList(first + 1, values.size())) {
@@ -231,19 +243,24 @@ record Situation(
      */
     Bounds bounds() {
         int order = memory == Memory.LARGE_FOLIO ? 1 : 0;
-        int range = (tagging.hasNeighbour() ? 2 : 1) << order;
-        int frames = 4 << order;
+        int folioPages = 1 << order;
+        int mappedFolios = tagging.hasNeighbour() ? 2 : 1;
+        int range = mappedFolios * folioPages;
+        int frames = 4 * folioPages;
         Profile profile = device == Device.SYNC ? Activities.SYNC_DEVICE : Activities.ASYNC_DEVICE;
         int processes = tagging.hasNeighbour() ? 1 : 2;
-        int slots = 2 << order;
-        Bounds bounds = new Bounds(processes, 2 * range, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
+        int slots = 2 * folioPages;
+        // Half of the addresses stay free as the target of mremap.
+        int addresses = 2 * range;
+        Bounds bounds = new Bounds(processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
                 .withOffsets(memory == Memory.SHMEM ? range : 0);
         if (tagStorage == TagStorage.STATIC) {
             return bounds;
         }
         int tagPages = 4;
-        Region region = new Region(0, frames, frames, tagPages, /* blockPages= */ 2, /* ratio= */ frames / tagPages);
+        // The tag storage follows the ordinary frames, and covers them all.
+        Region region = new Region(/* memStart= */ 0, frames, /* tagStart= */ frames, tagPages, /* blockPages= */ 2, /* ratio= */ frames / tagPages);
         return bounds.withPages(frames + tagPages).withRegions(List.of(region));
     }
 
@@ -265,10 +282,15 @@ record Situation(
                 }
             }
         }
-        Va last = Va.of(bounds.vas() / 2 - 1);
-        return starts.values().stream()
-                .flatMap(start -> Stream.ofNullable(obstructed(start, activities, last)))
-                .toList();
+        Va lastPageOfFolio = Va.of(bounds.vas() / 2 - 1);
+        List<Start> withObstacle = new ArrayList<>();
+        for (Start start : starts.values()) {
+            Start obstructed = obstructed(start, activities, lastPageOfFolio);
+            if (obstructed != null) {
+                withObstacle.add(obstructed);
+            }
+        }
+        return List.copyOf(withObstacle);
     }
 
     /**
@@ -281,6 +303,7 @@ record Situation(
         boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
         Op mmap = activities.mmap(FIRST_MM, allHaveTags);
         Start start = new Start(mmap.step(Machine.boot(bounds)).machine(), List.of(mmap), List.of());
+        // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
         for (int page = folioPages - 1; page < range; page += folioPages) {
             Va va = Va.of(page);
             start = start.then(activities.write(FIRST_MM, va));
@@ -290,9 +313,12 @@ record Situation(
                 start = start.then(activities.enableTags(FIRST_MM, va)).then(activities.write(FIRST_MM, va));
             }
         }
-        return tagging.hasNeighbour() && neighbour == Place.IN_SWAP
-                ? start.then(activities.begin(new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages), start.state()))
-                : start;
+        if (!tagging.hasNeighbour() || neighbour != Place.IN_SWAP) {
+            return start;
+        }
+        // An activity counts pages from the end of the range, so this is the last page of the neighbour.
+        Activity swapOutNeighbour = new Activity(Kind.SWAP_OUT, FIRST_MM, folioPages);
+        return start.then(activities.begin(swapOutNeighbour, start.state()));
     }
 
     /** Adds the obstacle to a start state. Returns null if the page cannot be pinned in that state. */

@@ -59,8 +59,17 @@ public final class StressRun {
     /** With dynamic tag storage, one round in so many frees all memory. */
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
 
-    /** The last allocation of a save that is made to fail. Each failed save starts over, so the cost is quadratic. */
+    /**
+     * {@link Pressure#EACH_NTH} fails at most so many allocations in turn. Each failed save starts over, so the cost is
+     * quadratic. A <em>save</em> is the design's saving of a folio's tags at swap-out.
+     */
     private static final int MOST_FAILURES = 64;
+
+    /** Frames or slots are spread out only if the stride would be at least this. */
+    private static final int MIN_SPREADING_STRIDE = 8;
+
+    /** A drain that rewrites memory migrates at most about so many pages of each process, and discards the rest. */
+    private static final int MIGRATIONS_PER_DRAIN = 32;
 
     /** What the drain phase of a round does to the pages. */
     private enum Drain {
@@ -122,7 +131,13 @@ public final class StressRun {
     private static int randomRangeStart(StressSize size, RandomNumbers random) {
         Bounds bounds = size.preset().bounds();
         int last = bounds.vas() - size.pages();
-        return random.pick(List.of(0, last, random.nextInt(last + 1) & -(1 << bounds.order())));
+        int between = alignDown(random.nextInt(last + 1), 1 << bounds.order());
+        return random.pick(List.of(0, last, between));
+    }
+
+    /** Rounds down to a multiple of {@code alignment}, which is a power of two. */
+    private static int alignDown(int value, int alignment) {
+        return value & -alignment;
     }
 
     /**
@@ -130,10 +145,14 @@ public final class StressRun {
      * power of two spreads the pages over them all. Otherwise the pages are packed.
      */
     private static Placement placement(int count, int pages, RandomNumbers random) {
+        // About count / pages, rounded up to a power of two.
         int stride = Integer.highestOneBit(Math.max(1, 2 * count / pages - 1));
-        return stride >= 8
-                ? new Placement(count, random.nextInt(count), stride)
-                : new Placement(count, random.nextBoolean() ? 0 : random.nextInt(count), random.nextInt(2));
+        if (stride >= MIN_SPREADING_STRIDE) {
+            return new Placement(count, random.nextInt(count), stride);
+        }
+        int first = random.nextBoolean() ? 0 : random.nextInt(count);
+        // A stride of 0 reuses a freed frame or slot at once, and a stride of 1 moves on to the next.
+        return new Placement(count, first, /* stride= */ random.nextInt(2));
     }
 
     /** Takes all steps, with the cleanup. */
@@ -159,6 +178,7 @@ public final class StressRun {
         cleanup.append();
     }
 
+    /** Whether the round with this number, counted from 0, is still needed to make the run long enough. */
     private boolean needsRound(int round) {
         return round < FEWEST_ROUNDS || run.ops().size() < size.steps();
     }
@@ -167,15 +187,13 @@ public final class StressRun {
      * The step that maps a part of the range with tags. On a machine with shmem, the range maps the end of the file.
      */
     private Op mmap(Va va, int pages) {
-        return bounds.offsets() == 0
-                ? new Mmap(parent, va, pages, Prot.RW, /* mte= */ true)
-                : new Shmem.Mmap(
-                        parent,
-                        va,
-                        pages,
-                        Offset.of(bounds.offsets() - size.pages() + va.index() - rangeStart),
-                        Prot.RW,
-                        /* mte= */ true);
+        boolean hasShmem = bounds.offsets() != 0;
+        if (!hasShmem) {
+            return new Mmap(parent, va, pages, Prot.RW, /* mte= */ true);
+        }
+        int offsetOfRange = bounds.offsets() - size.pages();
+        Offset offset = Offset.of(offsetOfRange + va.index() - rangeStart);
+        return new Shmem.Mmap(parent, va, pages, offset, Prot.RW, /* mte= */ true);
     }
 
     // ---- filling
@@ -194,6 +212,7 @@ public final class StressRun {
         pressure = Pressure.NONE;
     }
 
+    /** Writes to each page of the range that is neither resident nor in swap. */
     private void populate() {
         List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(rangeStart, rangeStart + size.pages()));
         if (size.fillsSwap() && random.oneIn(3)) {
@@ -215,7 +234,7 @@ public final class StressRun {
      * Makes the contpte block around an address mapped, writable and tagged again. Random steps may have changed that.
      */
     private void repairVma(Va va) {
-        Va first = Va.of(va.index() & -bounds.contPtes());
+        Va first = Va.of(alignDown(va.index(), bounds.contPtes()));
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
             Vma vma = run.machine().mm(parent).vmas().get(first.plus(i));
             if (vma == null) {
@@ -235,7 +254,8 @@ public final class StressRun {
             return;
         }
         for (int i = 1; i < run.machine().folio(page).pages() && bounds.inRange(va, i + 1); i++) {
-            if (new Store(mm, va.plus(i), 0).guard(run.machine()) == null) {
+            boolean isWritableWithoutFault = new Store(mm, va.plus(i), 0).guard(run.machine()) == null;
+            if (isWritableWithoutFault) {
                 run.reach(goals.write(mm, va.plus(i)));
             }
         }
@@ -258,20 +278,36 @@ public final class StressRun {
             run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
             return;
         }
-        boolean lasting = random.nextBoolean();
-        for (int nth = 1; pressure == Pressure.EACH_NTH && nth <= MOST_FAILURES; nth++) {
-            Op.Alloc failing = new Op.Alloc(nth, lasting);
-            if (run.reach(goals.swapOut(page, () -> failing))
-                    || run.twin().implementation().allocations() < nth) {
-                break;
-            }
+        boolean laterOnesFailToo = random.nextBoolean();
+        if (pressure == Pressure.EACH_NTH) {
+            failEachAllocationInTurn(page, laterOnesFailToo);
         }
         run.reach(goals.swapOut(page));
+    }
+
+    /** Tries to swap out a folio with the first allocation failing, then the second, until no failure is reached. */
+    private void failEachAllocationInTurn(Pfn page, boolean laterOnesFailToo) {
+        for (int nth = 1; nth <= MOST_FAILURES; nth++) {
+            Op.Alloc failing = new Op.Alloc(nth, laterOnesFailToo);
+            boolean reachedGoal = run.reach(goals.swapOut(page, () -> failing));
+            if (reachedGoal || run.twin().implementation().allocations() < nth) {
+                return;
+            }
+        }
     }
 
     // ---- disturbing
 
     private void disturb() {
+        forkAndEndChildren();
+        perhapsMoveRange();
+        takeRandomBursts();
+        if (size.fillsSwap()) {
+            swapOutAll();
+        }
+    }
+
+    private void forkAndEndChildren() {
         for (MmId child : bounds.mmIds()) {
             if (child.equals(parent)) {
                 continue;
@@ -282,6 +318,10 @@ public final class StressRun {
                 cleanup.call(new Fork(parent, child));
             }
         }
+    }
+
+    /** Half of the time, moves the range to the farther end of the address space. */
+    private void perhapsMoveRange() {
         int highestStart = bounds.vas() - size.pages();
         boolean isInLowerHalf = 2 * rangeStart < highestStart;
         int otherEnd = isInLowerHalf ? highestStart : 0;
@@ -289,7 +329,12 @@ public final class StressRun {
                 && cleanup.call(new Mremap(parent, Va.of(rangeStart), size.pages(), size.pages(), Va.of(otherEnd)))) {
             rangeStart = otherEnd;
         }
-        for (int bursts = random.nextInt(size.fillsSwap() ? 2 : 5); bursts > 0 && !run.isOver(); bursts--) {
+    }
+
+    /** Takes a few bursts of random steps. Each burst stays near one random address of the range. */
+    private void takeRandomBursts() {
+        int maxBursts = size.fillsSwap() ? 1 : 4;
+        for (int bursts = random.nextInt(maxBursts + 1); bursts > 0 && !run.isOver(); bursts--) {
             Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(rangeStart + random.nextInt(size.pages())), random);
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
@@ -297,13 +342,11 @@ public final class StressRun {
             cleanup.finishCalls();
             cleanup.endSwapoff();
         }
-        if (size.fillsSwap()) {
-            swapOutAll();
-        }
     }
 
     // ---- draining
 
+    /** Drains the pages of every process, and then ends any swapoff. {@code isLast} marks the run's last round. */
     private void drain(Drain drain, boolean isLast) {
         SwapDeviceId device = random.pick(bounds.deviceIds());
         boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
@@ -312,6 +355,7 @@ public final class StressRun {
         boolean emptiesMemory = !size.fillsSwap() && isLast;
         // Discarding all of swap would leave no saved tags to read back and check.
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
+        // Swap is drained page by page, and memory by whole contpte blocks.
         int pagesPerUnit = size.fillsSwap() ? 1 : bounds.contPtes();
         boolean drainsEverything = swapoff || emptiesMemory || (!leavesPagesToRead && random.oneIn(3));
         for (Va va : addressesToDrain(pagesPerUnit, drainsEverything)) {
@@ -329,12 +373,16 @@ public final class StressRun {
         if (size.fillsSwap()) {
             cleanup.discardResidentPages();
         }
+        flushSlotCache();
+        cleanup.endSwapoff();
+    }
+
+    private void flushSlotCache() {
         run.machine().slots().forEach((id, slot) -> {
             if (slot.state() == SlotState.IN_SLOT_CACHE) {
                 run.takeIfEnabled(new FlushSlot(id));
             }
         });
-        cleanup.endSwapoff();
     }
 
     /**
@@ -342,7 +390,8 @@ public final class StressRun {
      * any process keeps it in use. So some rounds free everything first.
      */
     private void giveTagStorageToData(int round) {
-        if (run.machine().managed() && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
+        boolean hasDynamicTagStorage = run.machine().managed();
+        if (hasDynamicTagStorage && round % ROUNDS_PER_FULL_TEARDOWN == 0) {
             freeEverything();
             cleanup.reuseTagStorage(block -> true);
             cleanup.call(mmap(Va.of(rangeStart), size.pages()));
@@ -351,6 +400,7 @@ public final class StressRun {
         }
     }
 
+    /** Drops all pins, ends the children, and frees all memory of the parent. */
     private void freeEverything() {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va pinned : run.machine().mm(mm).pins().keys()) {
@@ -385,7 +435,7 @@ public final class StressRun {
     /** Drains so many resident pages at an address: now and then by migrating, and otherwise by discarding them. */
     private void drainMemory(Drain drain, MmId mm, Va va, int pages) {
         Pfn page = run.machine().mm(mm).page(va);
-        if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / 32)) {
+        if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / MIGRATIONS_PER_DRAIN)) {
             run.reach(goals.migrate(page));
             cleanup.finishCalls();
         } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {

@@ -18,12 +18,14 @@ import java.util.function.ToIntFunction;
  * lists the sizes for one <em>lap</em>, which is one pass of the search through all kinds of stress machine.
  *
  * @param pages the number of pages that the stress run fills
- * @param steps the number of steps after which no further round begins, once there have been two
+ * @param steps the length to aim for. The run fills and drains its pages in rounds: at least two, and more until it has
+ *     taken so many steps
  */
 public record StressSize(Preset preset, int pages, int steps) {
     /** The start of the name of each stress run's preset. */
     public static final String PREFIX = "stress-";
 
+    /** The 16-byte tag granules in a page of 4 KB, and below of 16 KB and 64 KB. */
     private static final int GRANULES_4K = 256;
     private static final int GRANULES_16K = 1024;
     private static final int GRANULES_64K = 4096;
@@ -57,7 +59,7 @@ public record StressSize(Preset preset, int pages, int steps) {
             Set.of("tag-heap", "mremap", "migrate", "large", "split", "age", "batch", "smmu", "collapse");
 
     /** The operations that random steps may not use, since the stress run itself starts and ends processes. */
-    private static final Set<String> FROZEN = Set.of("fork", "exit");
+    private static final Set<String> EXCLUDED_OPERATIONS = Set.of("fork", "exit");
 
     /**
      * The sizes of one lap, in random order. There are two groups:
@@ -73,11 +75,12 @@ public record StressSize(Preset preset, int pages, int steps) {
      */
     public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
-        List<StressSize> sizes = new ArrayList<>(atLimits(random, lap % 2 == 0 ? 1 : 2));
+        int scale = lap % 2 == 0 ? 1 : 2;
+        List<StressSize> sizes = new ArrayList<>(atLimits(random, scale));
         addSwapMachines(sizes, random);
         addContpteMachines(sizes, random);
         addTagStorageMachines(sizes, random);
-        // A short search then meets every family.
+        // Mix the kinds of machine, so that even a short search meets each kind.
         Collections.shuffle(sizes, random);
         return sizes;
     }
@@ -91,7 +94,9 @@ public record StressSize(Preset preset, int pages, int steps) {
 
     /**
      * The machines that are large in one way. {@code withSizes} takes processes, addresses and swap slots, and
-     * {@code withPages} takes frames.
+     * {@code withPages} takes frames. A machine with "history" in its name is small, but is run for many steps.
+     *
+     * @param scale 1 or 2; multiplies some of the counts
      */
     private static List<StressSize> atLimits(RandomNumbers random, int scale) {
         Bounds base = base(random.oneIn(3), random.oneIn(3));
@@ -101,12 +106,12 @@ public record StressSize(Preset preset, int pages, int steps) {
                 sized("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
                 sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
                 sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), /* pages= */ 24, /* steps= */ 100),
-                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), 1200 * scale, /* steps= */ 100),
+                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), /* pages= */ 1200 * scale, /* steps= */ 100),
                 sized(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
                         /* pages= */ 32,
-                        4000 * scale),
+                        /* steps= */ 4000 * scale),
                 sized(
                         "contpte-blocks",
                         contpte.withPages(1152)
@@ -131,7 +136,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                         withTagStorage(base.withSizes(2, 8, 4), /* blocks= */ 3, /* blockPages= */ 1, randomRegionStart(random))
                                 .withOrder(1),
                         /* pages= */ 6,
-                        4000 * scale),
+                        /* steps= */ 4000 * scale),
                 sized("many-tag-blocks", withTagStorage(base.withSizes(1, 72, 4), /* blocks= */ 68, /* blockPages= */ 1, randomRegionStart(random)), /* pages= */ 72, /* steps= */ 100));
     }
 
@@ -139,7 +144,10 @@ public record StressSize(Preset preset, int pages, int steps) {
         return random.pick(REGION_STARTS);
     }
 
-    /** Adds machines that fill swap. Each {@code choice} holds the index of a value for each of nine dimensions. */
+    /**
+     * Adds machines that fill swap. Here and below, the numbers given to {@link Pairs#covering} say how many values
+     * each dimension has, and each {@code choice} holds the index of one value for each dimension.
+     */
     private static void addSwapMachines(List<StressSize> sizes, RandomNumbers random) {
         int number = 0;
         for (int[] choice : Pairs.covering(random, 3, 3, 3, 4, 2, 2, 2, 2, 2)) {
@@ -155,8 +163,10 @@ public record StressSize(Preset preset, int pages, int steps) {
             boolean hasSpareFrames = choice[6] == 1;
             boolean hasSlotCache = choice[7] == 1;
             boolean isAsync = choice[8] == 1;
-            int slots = hasSpareSlots ? 4096 : (pages / 32 + 1) * 32;
-            int frames = hasSpareFrames ? pages + 16 : Math.max(FEW_FRAMES, 3 << order);
+            int nextMultipleOf32 = (pages / 32 + 1) * 32;
+            int slots = hasSpareSlots ? 4096 : nextMultipleOf32;
+            int framesOfThreeFolios = 3 << order;
+            int frames = hasSpareFrames ? pages + 16 : Math.max(FEW_FRAMES, framesOfThreeFolios);
             Bounds bounds = base(hasSlotCache, isAsync)
                     .withPages(frames)
                     .withSizes(processes, 2 * pages, slots)
@@ -164,7 +174,8 @@ public record StressSize(Preset preset, int pages, int steps) {
                     .withOffsets(isShmem ? pages + 3 : 0)
                     .withOrder(order)
                     .withDevices(devices);
-            sizes.add(sized("swap-" + ++number, bounds, pages, 1200));
+            number++;
+            sizes.add(sized("swap-" + number, bounds, pages, /* steps= */ 1200));
         }
     }
 
@@ -186,7 +197,8 @@ public record StressSize(Preset preset, int pages, int steps) {
                     .withSizes(processes, 2 * pages, folioPages)
                     .withOrder(Integer.numberOfTrailingZeros(folioPages))
                     .withCont(blockPtes);
-            sizes.add(sized("contpte-" + ++number, bounds, pages, 300));
+            number++;
+            sizes.add(sized("contpte-" + number, bounds, pages, /* steps= */ 300));
         }
     }
 
@@ -196,25 +208,27 @@ public record StressSize(Preset preset, int pages, int steps) {
         for (int[] choice : Pairs.covering(random, 2, 2, 2, 2, 2)) {
             int blocks = List.of(8, 18).get(choice[0]);
             int blockPages = List.of(1, 3).get(choice[1]);
+            int order = List.of(2, 7).get(choice[2]);
             int processes = 1 + choice[3];
             boolean isAligned = choice[4] == 0;
-            int order = List.of(2, 7).get(choice[2]);
             int pages = Math.max(72, 1 << order);
             Bounds machine =
-                    base(/* slotCache= */ false, /* async= */ false).withSizes(processes, pages + (1 << order), 4);
+                    base(/* slotCache= */ false, /* async= */ false).withSizes(processes, pages + (1 << order), /* slots= */ 4);
             int start = isAligned ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
             Bounds bounds = withTagStorage(
                     machine, blocks, blockPages, start);
-            sizes.add(sized("tag-blocks-" + ++number, bounds.withOrder(order), pages, 2000));
+            number++;
+            sizes.add(sized("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
         }
     }
 
+    /** A size whose preset allows the operations that suit the machine. */
     private static StressSize sized(String name, Bounds bounds, int pages, int steps) {
         Set<String> paths = new HashSet<>(bounds.cont() > 1 ? CONTPTE_PATHS : PATHS);
         if (!bounds.regions().isEmpty()) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
-        return new StressSize(new Preset(PREFIX + name, "real sizes", bounds, paths, FROZEN), pages, steps);
+        return new StressSize(new Preset(PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS), pages, steps);
     }
 
     /**

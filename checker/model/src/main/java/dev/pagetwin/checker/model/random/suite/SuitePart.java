@@ -46,6 +46,10 @@ import java.util.stream.Stream;
  *   <li>{@code withSnapshots} takes such runs too, but saves and restores the state every few steps;
  *   <li>{@code scripted} runs a hand-written script on machines from a factory.
  * </ul>
+ *
+ * <p>A <em>design</em> is an implementation under test, and a <em>preset</em> is a machine size with a set of allowed
+ * operations. {@link Compare#STATE} demands the specification's own states. {@link Compare#REFINEMENT} lets a design
+ * make other choices, as long as they are safe.
  */
 public enum SuitePart {
     /** The search of {@code check}, as far as one stress run of each size. */
@@ -78,6 +82,8 @@ public enum SuitePart {
     private static final Predicate<Preset> HAS_CONTPTE = preset -> preset.bounds().cont() > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
+
+    /** Selects the presets for ADI, the memory tagging of SPARC. */
     private static final Predicate<Preset> IS_SPARC = preset -> preset.name().contains("adi");
 
     /** Selects three stress machines: one with many slots, one with 64 KB pages, and one with two swap devices. */
@@ -91,6 +97,7 @@ public enum SuitePart {
             bounds -> bounds.cont() == 32 && 1 << bounds.order() == bounds.cont(),
             bounds -> bounds.cont() > 1 && 1 << bounds.order() > bounds.cont());
 
+    /** The built-in designs that differ from the reference only in how they store saved tags. */
     private static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
 
     private final Consumer<SuiteRuns> plan;
@@ -143,12 +150,12 @@ public enum SuitePart {
         }
         runs.sample(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, IS_SPARC), 200);
         runs.sample(RunSchedule.focused(AdiDesign.REPAIRED, Compare.REFINEMENT, SWAPS), 60);
-        // The series of 2020 is correct for the kernel of its time, which frees a swap slot only after it has set the
-        // PTE.
-        List<Preset> of2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
+        // The MTE swap patch series of 2020 is correct for the kernel of its time, which frees a swap slot only after
+        // it has set the PTE.
+        List<Preset> presetsOf2020 = Stream.of("tiny-swap", "swap+fork+migration@linux-5.10", "swapoff+shmem")
                 .map(Presets::get)
                 .toList();
-        runs.search(new RunSchedule(Mte2020Design.FIXED, Compare.REFINEMENT, of2020, List.of()), 40);
+        runs.search(new RunSchedule(Mte2020Design.FIXED, Compare.REFINEMENT, presetsOf2020, List.of()), 40);
     }
 
     private static void contpte(SuiteRuns runs) {
@@ -162,15 +169,23 @@ public enum SuitePart {
      * claiming tag storage.
      */
     private static void tagStorage(SuiteRuns runs) {
+        // The numbers: first data frame, data pages, first tag frame, tag pages, pages per block, data pages per tag
+        // page.
+        Region fromFrameTwo = new Region(2, 8, 10, 2, 1, 4);
+        Region blocksOfThree = new Region(1, 12, 14, 6, 3, 2);
+        Region lowerOfTwo = new Region(0, 6, 12, 2, 2, 4);
+        Region upperOfTwo = new Region(6, 6, 14, 2, 1, 4);
+        Region ordinary = new Region(0, 12, 12, 4, 2, 4);
         List<Preset> layouts = List.of(
-                layout(Claim.ON_DEMAND, new Region(2, 8, 10, 2, 1, 4)),
-                layout(Claim.ON_DEMAND, new Region(1, 12, 14, 6, 3, 2)),
-                layout(Claim.ON_DEMAND, new Region(0, 6, 12, 2, 2, 4), new Region(6, 6, 14, 2, 1, 4)),
-                layout(Claim.WHEN_TAGGED, new Region(0, 12, 12, 4, 2, 4)),
-                layout(Claim.ALWAYS, new Region(0, 12, 12, 4, 2, 4)));
+                layout(Claim.ON_DEMAND, fromFrameTwo),
+                layout(Claim.ON_DEMAND, blocksOfThree),
+                layout(Claim.ON_DEMAND, lowerOfTwo, upperOfTwo),
+                layout(Claim.WHEN_TAGGED, ordinary),
+                layout(Claim.ALWAYS, ordinary));
         runs.search(new RunSchedule(Reference.MTE, Compare.STATE, layouts, List.of()), 100);
     }
 
+    /** A small machine with these regions of dynamic tag storage, and this policy for claiming it. */
     private static Preset layout(Claim claim, Region... regions) {
         Bounds bounds = new Bounds(/* mms= */ 2, /* vas= */ 6, /* pages= */ 20, /* slots= */ 6, /* granules= */ 1, /* tags= */ 3, /* data= */ 2, Profile.DEFAULT.withClaim(claim));
         return SuiteRuns.preset("tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
@@ -205,7 +220,7 @@ public enum SuitePart {
         runs.scripted("bulk-mix", Reference.MTE, 300, BulkMix::machine, BulkMix::run);
         runs.scripted("bulk-mix", Reference.MTE, 20, BulkMix::withTagStorage, BulkMix::run);
         runs.scripted("bulk-mix", ContpteDesign.MERGED, 20, BulkMix::withContpte, BulkMix::run);
-        // ADI restores tags for each PTE, so after a large swap-in it has the right to differ from the reference.
+        // ADI restores tags for each PTE, so it may differ from the reference after a large swap-in. Leave that out.
         runs.scripted(
                 "bulk-mix",
                 AdiDesign.REPAIRED,
@@ -260,10 +275,11 @@ public enum SuitePart {
         runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }
 
-    private static RunSchedule comparingFullState(Design design, Predicate<Preset> matters) {
-        return RunSchedule.focused(design, Compare.STATE, matters);
+    private static RunSchedule comparingFullState(Design design, Predicate<Preset> isRelevant) {
+        return RunSchedule.focused(design, Compare.STATE, isRelevant);
     }
 
+    /** Loads a class of hooks as a design, in the way that a user's class is loaded. */
     private static Design loadHooks(Class<? extends DesignHooks> hooks) {
         return SuiteDesigns.load(hooks, "");
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.common.report.RunPage;
 import dev.pagetwin.checker.common.report.Templates;
 import dev.pagetwin.checker.common.text.Phrases;
@@ -17,6 +16,7 @@ import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
+import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.Ops;
@@ -29,7 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Renders a run as one self-contained HTML page. The page has the verdict and the list of steps. When the reader
- * selects a step, it shows that step's hook calls, the state before and after it, and the design's source.
+ * selects a step, it shows that step's hook calls, the state before and after it, and the design's source. The
+ * <em>design</em> is the implementation under test, and its <em>hooks</em> are the methods that the kernel calls.
  *
  * <p>This class collects the values for the template {@code cex}, which lays out everything but the state. The script
  * {@code cex.js} draws the state from the JSON of {@link StateData}.
@@ -41,8 +42,13 @@ public final class CexPage {
     /** A {@link HookText.Row} whose place links to the source. */
     private record HookRow(boolean nested, boolean isGap, String text, List<Piece> place) {}
 
+    /** The states and hook calls of a replay of the run. */
     private final RecordedRun recording;
+
+    /** Null if the run was not replayed, and only the specification's states are shown. */
     private final @Nullable Design design;
+
+    /** Turns source locations into links, and collects the source code that they point to. */
     private final SourceExcerpts sources;
 
     /** The template's values for each step; see {@link #addStep}. */
@@ -126,29 +132,31 @@ public final class CexPage {
 
     /** Indents the later steps of a call, and names the call where another has come in between. */
     private void groupByCall() {
-        List<Integer> firstSteps = StepGroups.of(
-                        recording.frames().get(0).spec().machine().bounds(), ops)
-                .firstSteps();
+        Bounds bounds = recording.frames().get(0).spec().machine().bounds();
+        // For each step, the index of the first step of its call.
+        List<Integer> firstSteps = StepGroups.of(bounds, ops).firstSteps();
         for (int i = 0; i < steps.size(); i++) {
             int first = firstSteps.get(i);
-            boolean isResumed = first != i && firstSteps.get(i - 1) != first;
-            steps.get(i).put("continuesCall", first != i);
+            boolean continuesCall = first != i;
+            boolean isResumed = continuesCall && firstSteps.get(i - 1) != first;
+            steps.get(i).put("continuesCall", continuesCall);
             steps.get(i)
                     .put("resumes", isResumed ? Ops.kindOf(ops.get(first)).path() + ", from step " + (first + 1) : "");
         }
     }
 
+    /** Adds the top of the page: what has failed, how to replay it, the broken rules, and the first differences. */
     private void addVerdict(Counterexample cex, String replay) {
         Divergence failure = cex.divergence();
         model.put("failure", true);
         model.put("title", FailureSentence.of(cex));
         model.put("replay", replay);
         model.put("warning", replayWarning(failure));
-        Map<String, String> sentences = CexText.sentences(cex);
+        Map<String, String> sentenceByRule = CexText.sentences(cex);
         model.put(
                 "broken",
                 failure.broken().stream()
-                        .map(rule -> Map.entry(rule, sentences.getOrDefault(rule, "")))
+                        .map(rule -> Map.entry(rule, sentenceByRule.getOrDefault(rule, "")))
                         .toList());
         List<Difference> differences = CexText.differencesToList(failure);
         model.put(
@@ -176,7 +184,7 @@ public final class CexPage {
 
     /** Adds the file's own description, the reasons for the broken rules, and the size of the machine. */
     private void addBackground(Counterexample cex) {
-        // The title and the description of a new file only repeat its steps.
+        // An untitled file has a generated title and description, which only repeat its steps.
         String description = cex.description().stream().map(String::strip).collect(Collectors.joining(" "));
         model.put("subject", cex.isUntitled() ? "" : cex.title());
         model.put("description", cex.isUntitled() ? "" : description);
@@ -186,8 +194,8 @@ public final class CexPage {
     }
 
     /**
-     * Adds the steps up to the failure, then those of the progress check, then those that show the failure to the
-     * program.
+     * Adds three groups of steps: those up to the failure; those with which the progress check then tried to finish all
+     * calls and free all memory; and those after which a program sees the failure.
      */
     private void addSteps(Counterexample cex) {
         int failing = cex.steps().size();
@@ -229,8 +237,8 @@ public final class CexPage {
     /** The hook calls of the step that is added next; null if they were not recorded. */
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
-        boolean hasFrame = number > recording.firstStep() && number <= recording.lastStep();
-        return hasFrame
+        boolean isInRecordedRange = number > recording.firstStep() && number <= recording.lastStep();
+        return isInRecordedRange
                 ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
                 : recording.calls().get(number);
     }

@@ -113,13 +113,14 @@ public final class StepCandidates {
      */
     public static Op read(String text, Machine machine) throws CexException {
         // The text is line 1 of a file without a name.
-        Words words = new Line("", Texts.printable(text), List.of(new Line.Piece(0, 1, 0))).words();
+        Line.Piece wholeLine = new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0);
+        Words words = new Line("", Texts.printable(text), List.of(wholeLine)).words();
         Word name = words.next();
         WrittenStep step = WrittenStep.parse(1, name, words);
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
-        return of(step, machine.bounds(), "").choose(machine, null, op -> true);
+        return of(step, machine.bounds(), "").choose(machine, /* expected= */ null, op -> true);
     }
 
     /** The steps of a kind whose arguments have these values, in order of preference. */
@@ -128,7 +129,7 @@ public final class StepCandidates {
         for (OpKind.Arg arg : kind.args()) {
             domains.add(values.apply(arg));
         }
-        return new StepCandidates(kind, domains, null);
+        return new StepCandidates(kind, domains, /* race= */ null);
     }
 
     /** All possible candidates, or else only the nearest miss. Empty if there is no candidate at all. */
@@ -137,7 +138,7 @@ public final class StepCandidates {
         if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
             return possible;
         }
-        return List.of(choose(machine, null, op -> true));
+        return List.of(choose(machine, /* expected= */ null, op -> true));
     }
 
     /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
@@ -145,7 +146,8 @@ public final class StepCandidates {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
         // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
         values.removeIf(value -> value == null);
-        if (DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null) {
+        boolean triesOnlyFirstValue = DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null;
+        if (triesOnlyFirstValue) {
             return values.subList(0, 1);
         }
         if (arg.type() == Prot.class) {
@@ -156,7 +158,10 @@ public final class StepCandidates {
         return values;
     }
 
-    /** The first candidate that is rejected as expected, else the first possible one, else the nearest miss. */
+    /**
+     * Returns the first candidate that is rejected as the line expects, else the first possible one, else the nearest
+     * miss. Failing all those, returns the first candidate, preferably one that the release has.
+     */
     Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
         Op chosen = null;
         if (expected instanceof Result.Rejected rejected) {
@@ -185,7 +190,7 @@ public final class StepCandidates {
             for (OpKind.Arg arg : kind.args()) {
                 domains.add(isLocation(arg) ? arg.domain(machine.bounds()) : defaults(arg, machine.bounds()));
             }
-            Op op = new StepCandidates(kind, domains, null)
+            Op op = new StepCandidates(kind, domains, /* race= */ null)
                     .firstMatching(inRelease.and(candidate -> candidate.guard(machine) == null));
             if (op != null) {
                 steps.add(abbreviated(op));
@@ -194,6 +199,7 @@ public final class StepCandidates {
         return steps;
     }
 
+    /** Whether the argument says where a step acts: in which process, at which address, or on which swap device. */
     private static boolean isLocation(OpKind.Arg arg) {
         return Set.of("mm", "va", "device").contains(arg.name());
     }
