@@ -16,9 +16,10 @@ import run.endive.wasm.types.MemoryLimits;
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
 final class TableMemory implements Memory {
-    /** Must match the address in the C export wrappers. */
+    /** The address at which the forwarded range starts. The C code of the shims must use the same address. */
     static final int TABLES = 0x60000000;
 
+    /** The mask that selects all 64 bits. */
     private static final long WHOLE_WORD = -1;
 
     /** The backing store of the forwarded range. */

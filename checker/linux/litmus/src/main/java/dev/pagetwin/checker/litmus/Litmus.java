@@ -32,13 +32,17 @@ import java.util.stream.Collectors;
  * require 4:tag=$n
  * </pre>
  *
+ * <p>This test maps a page with MTE, stores the tag {@code n}, swaps the page out, and loads the tag. The last line is
+ * a {@link Claim}: call 4, the {@code ldg}, must read the tag {@code n}. A <em>design</em> is an implementation of
+ * pagetwin's model.
+ *
  * <p>The test has a {@link Case} for each combination of the variables' values. A line {@code any} stands for an
  * arbitrary call, and multiplies the cases by the choices for it. The cases that differ only in that choice are a
  * <em>family</em>.
  *
  * @param name the name of the test's file
  * @param text the contents of that file
- * @param pageSize in bytes, which gives {@code cont} and {@code pmd} their sizes
+ * @param pageSize in bytes. It decides how many pages a test means by {@code cont} (a contpte block) and {@code pmd}
  * @param question the comment at its top, or empty
  * @param labels the name of each call, by default its number
  * @param calls the text of each call, with its variables
@@ -62,8 +66,6 @@ public record Litmus(
 
     /** Matches a {@code setup} line that has {@code swap=} outside a comment. */
     private static final Pattern NAMES_SWAP = Pattern.compile("(?m)^\\s*setup\\s[^#\\n]*\\bswap=");
-
-    
 
     /**
      * One concrete program of a test.
@@ -99,12 +101,17 @@ public record Litmus(
             return program.first((int) writtenCalls + choice.calls().size());
         }
 
-        /** Identifies the case within its test, with any page size. */
+        /**
+         * Identifies the case within its test. The key is the same for every page size, although the program is not.
+         */
         public Object key() {
             return List.of(values, choice);
         }
 
-        /** The facts that the test names, with their calls counted as in the file and in the table. */
+        /**
+         * The facts that the test names. Their calls are numbered as in the test's file, and not as in the program,
+         * where the calls chosen for {@code any} shift them.
+         */
         public List<Fact> writtenFacts() {
             return facts.named().stream()
                     .map(fact -> new Fact(choice.writtenAt(fact.call()), fact.name()))
@@ -128,6 +135,7 @@ public record Litmus(
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
                 boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;
+                // A race or a kill happens after a delay. That delay is fixed unless it is swept.
                 boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
                 boolean fixedDelay = (interrupted && i != preempted) || call.has(Arg.RESUME);
                 if (fixedFailure || fixedDelay) {
@@ -177,9 +185,10 @@ public record Litmus(
 
     /** This test with the cases that can run. {@code leftOut} has the values of the others. */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
-        Set<Map<String, String>> families =
+        // A family is partial if it has both a case that runs and one that was left out.
+        Set<Map<String, String>> partialFamilies =
                 runnable.stream().map(Case::values).filter(leftOut::contains).collect(Collectors.toSet());
-        return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, families);
+        return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, partialFamilies);
     }
 
     /**
@@ -207,7 +216,10 @@ public record Litmus(
             if (claim.kind() != Claim.Kind.ASSUME || !testCase.isWithin(claim.limits())) {
                 continue;
             }
-            if (!claim.covers(testCase) || (claim.isKnownIn(outcomes) && !claim.holds(testCase, outcomes))) {
+            if (!claim.covers(testCase)) {
+                return true;
+            }
+            if (claim.isKnownIn(outcomes) && !claim.holds(testCase, outcomes)) {
                 return true;
             }
         }

@@ -40,11 +40,23 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them. See
- * {@link Plans} for the combinators.
+ * Builds the {@link Plan} for the page faults of one memory access, as {@code handle_mm_fault} takes them.
  *
  * <p>{@link #thenAccess} is the entry point. It loops: if the PTE permits the access, the access follows; if the VMA
  * forbids it, a signal follows; otherwise the handler for this kind of PTE runs, and the access is tried again.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state:
+ *
+ * <ul>
+ *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
+ *   <li>{@code given} builds a plan from the state at that point.
+ *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
+ *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
+ *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
+ *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
+ *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ * </ul>
  *
  * @param write whether the access is a write
  * @param sizes the folio sizes that a fault may allocate
@@ -60,7 +72,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
      * @param refused gives the plan for a refused access, from the name of the signal
      */
     Plan thenAccess(Plan access, Function<String, Plan> refused) {
-        return sequence(when(m -> !ptePermits(m), show(Remark.Kind.FAULT, "")), faultUntilPermitted(access, refused));
+        Plan reportFault = when(m -> !ptePermits(m), show(Remark.Kind.FAULT, ""));
+        return sequence(reportFault, faultUntilPermitted(access, refused));
     }
 
     private Plan faultUntilPermitted(Plan access, Function<String, Plan> refused) {
@@ -77,7 +90,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             }
             Plan again = faultUntilPermitted(access, refused);
             Pte.Present pte = m.mm(mm).present(va);
-            // The PTE is inaccessible until its page has tag storage.
+            // Where tag storage is allocated on demand, a PTE stays inaccessible until its page has got some.
             if (pte != null && pte.waits()) {
                 return new StoragePlans(mm, va, pte.page()).fault(again, refused.apply("SIGBUS"));
             }
@@ -174,10 +187,9 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         Op map = new Shmem.Fault(mm, va, write);
         Plan around = forEach(
                 m -> faultAroundAddresses(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
-        Plan fault = first(
-                take(map),
-                sequence(Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory), attempt(map)),
-                sequence(new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem(), attempt(map)));
+        Plan allocate = Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory);
+        Plan swapIn = new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem();
+        Plan fault = first(take(map), sequence(allocate, attempt(map)), sequence(swapIn, attempt(map)));
         if (write) {
             return fault;
         }
@@ -218,7 +230,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         for (Va page : m.mm(mm).vmas().keys()) {
             int distance = page.index() - va.index();
             int fileIndex = offset.index() + distance;
-            boolean isInWindow = page.index() >> FAULT_AROUND_ORDER == va.index() >> FAULT_AROUND_ORDER;
+            boolean isInWindow = (page.index() >> FAULT_AROUND_ORDER) == (va.index() >> FAULT_AROUND_ORDER);
             boolean isInFile = fileIndex >= 0 && fileIndex < m.bounds().offsets();
             if (isInWindow && isInFile && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
                 addresses.add(page);
@@ -231,10 +243,11 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     Plan unshare() {
         Plan copy = Allocation.page(page -> new Unshare.Copy(mm, va, page, /* busy= */ false), outOfMemory);
         Plan dirtyPte = dirty(mm, List.of(va));
-        // Linux 7.3 maps the copy with a dirty PTE only since 7.3.9.
+        // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so it may do either.
         Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirtyPte, either(dirtyPte, DONE))), DONE);
-        Plan notReused = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
-        return first(take(new Unshare.Reuse(mm, va)), sequence(notReused, copy, map), DONE);
+        // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
+        Plan noteLimit = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        return first(take(new Unshare.Reuse(mm, va)), sequence(noteLimit, copy, map), DONE);
     }
 
     private boolean isSoleOwnerOfLargeFolio(Machine m) {

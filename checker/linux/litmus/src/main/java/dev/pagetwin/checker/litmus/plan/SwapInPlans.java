@@ -39,8 +39,7 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * Builds the {@link Plan} of a fault on a page in swap. See {@link Plans} for the combinators. The fault has three
- * stages:
+ * Builds the {@link Plan} of a fault on a page in swap. The fault has three stages:
  *
  * <ol>
  *   <li>Look the slot up in the swap cache.
@@ -49,18 +48,34 @@ import java.util.function.Function;
  *   <li>Map the page, and perhaps free its slot.
  * </ol>
  *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state:
+ *
+ * <ul>
+ *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
+ *   <li>{@code given} builds a plan from the state at that point.
+ *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
+ *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
+ *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
+ *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
+ *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ * </ul>
+ *
  * @param write whether the access is a write
  * @param sizes the folio sizes that the read may allocate
  * @param outOfMemory runs after a failed allocation
  */
 record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMemory) {
-    /** The most ranges for which both a large and a small read are offered. Each doubles the number of outcomes. */
+    /**
+     * The most ranges for which both a large and a small read are offered: see {@link #readLargeOrSmall}. Each doubles
+     * the number of outcomes.
+     */
     private static final int MOST_DOUBTFUL_RANGES = 3;
 
     /** A fault on an anonymous page ({@code do_swap_page}). */
     Plan anonymous() {
-        Function<SlotId, Plan> read = slot -> given(m -> read(m, slot));
-        return sequence(take(new SwapIn.Lookup(mm, va)), given(m -> readAndThen(read, map(m))));
+        Function<SlotId, Plan> read = slot -> given(m -> readLargeOrSmall(m, slot));
+        return sequence(take(new SwapIn.Lookup(mm, va)), given(m -> readAndThen(read, mapAfterRead(m))));
     }
 
     /** {@code shmem_swapin_folio}, which leaves the page in the page cache. */
@@ -75,15 +90,18 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      * task has handled the fault first, {@code end} is left out.
      */
     private Plan readAndThen(Function<SlotId, Plan> read, Plan end) {
+        // A read into a null frame stands for a failed allocation.
         Plan failure = sequence(take(new SwapIn.Read(mm, null, /* bypass= */ false)), outOfMemory);
         return given(m -> {
             SwappingIn fault = m.call(mm, SwappingIn.class);
             if (fault.page() != null) {
                 return end;
             }
-            return m.claimed(fault.slot())
-                    ? WAIT
-                    : first(take(new SwapIn.Retry(mm)), orFailing(sequence(read.apply(fault.slot()), end), failure));
+            if (m.claimed(fault.slot())) {
+                return WAIT; // another task is reading this slot
+            }
+            Plan readThenEnd = sequence(read.apply(fault.slot()), end);
+            return first(take(new SwapIn.Retry(mm)), orFailing(readThenEnd, failure));
         });
     }
 
@@ -109,17 +127,19 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      * slots. Linux may have given them other slots than the model, so the model cannot tell. It then offers both reads,
      * or records a limit if that would give too many outcomes.
      */
-    private Plan read(Machine m, SlotId slot) {
+    private Plan readLargeOrSmall(Machine m, SlotId slot) {
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
         Plan large = prefer(readLarge(slot, /* bypass= */ true), readLarge(slot, /* bypass= */ false));
+        // The order of the smallest large folio that is enabled.
         int order = sizes.smaller() ? FolioSizes.LEAST_ORDER : sizes.order();
         if (!isRangeOfSmallPages(m, order)) {
             return prefer(large, small);
         }
-        int smallPages = m.mm(mm)
+        int smallPagesInSwap = m.mm(mm)
                 .ptes()
                 .count(pte -> pte instanceof Pte.Swap entry && Allocation.isForSmallFolios(m, entry.slot()));
-        boolean hasFewChoices = order == sizes.order() && smallPages <= MOST_DOUBTFUL_RANGES << order;
+        boolean hasOneLargeSize = order == sizes.order();
+        boolean hasFewChoices = hasOneLargeSize && smallPagesInSwap <= (MOST_DOUBTFUL_RANGES << order);
         boolean isAligned = slot.index() % (1 << order) == va.index() % (1 << order);
         if (hasFewChoices && hasConsecutiveEntries(m, order) && isAligned) {
             return either(large, small);
@@ -142,15 +162,18 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         Vma vma = m.mm(mm).vmas().at(va);
         List<Va> range = new Span(mm, start, 1 << order).pages();
         return range.stream().allMatch(page -> isUncachedSmallPage(m, page) && Objects.equals(vma, m.mm(mm).vmas().get(page)));
-        }
+    }
 
-        private boolean isUncachedSmallPage(Machine m, Va page) {
-        return m.mm(mm).ptes().get(page) instanceof Pte.Swap entry && Allocation.isForSmallFolios(m, entry.slot()) && m.cachedAt(entry.slot()) == null;
-        }
+    /** Whether a page was swapped out as a small folio, and is not in the swap cache. */
+    private boolean isUncachedSmallPage(Machine m, Va page) {
+        return m.mm(mm).ptes().get(page) instanceof Pte.Swap entry
+                && Allocation.isForSmallFolios(m, entry.slot())
+                && m.cachedAt(entry.slot()) == null;
+    }
 
-        private static boolean isSynchronousDevice(Machine m) {
+    private static boolean isSynchronousDevice(Machine m) {
         return m.bounds().profile().device() == Profile.Device.SYNC;
-        }
+    }
 
     /** Whether the aligned range around the fault has swap entries for consecutive slots ({@code can_swapin_thp}). */
     private boolean hasConsecutiveEntries(Machine m, int order) {
@@ -160,8 +183,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
             return false;
         }
         for (int i = 1; i < 1 << order; i++) {
-            if (!Objects.equals(
-                    m.mm(mm).swap(start.plus(i)), new Pte.Swap(head.slot().plus(i), head.exclusive()))) {
+            Pte.Swap expected = new Pte.Swap(head.slot().plus(i), head.exclusive());
+            if (!Objects.equals(m.mm(mm).swap(start.plus(i)), expected)) {
                 return false;
             }
         }
@@ -174,25 +197,26 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      *
      * @param afterLookup the state in which the fault has looked into the swap cache
      */
-    private Plan map(Machine afterLookup) {
-        Plan writable = take(new WritableSwapIn(mm, /* large= */ false));
-        Plan freeSlotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(writable, take(new SwapInFree.SetPte(mm))));
-        Plan mapPage = prefer(writable, take(new SwapIn.Map(mm)));
+    private Plan mapAfterRead(Machine afterLookup) {
+        Plan mapWritable = take(new WritableSwapIn(mm, /* large= */ false));
+        Plan freeSlotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(mapWritable, take(new SwapInFree.SetPte(mm))));
+        Plan mapPage = prefer(mapWritable, take(new SwapIn.Map(mm)));
         Plan mapFolio = prefer(take(new WritableSwapIn(mm, /* large= */ true)), take(new LargeSwapIn.Map(mm)));
         // A large folio that reclaim has left in the swap cache is still anonymous. If it cannot be mapped whole, Linux
         // maps only the faulting page.
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
         Plan setPteFirst = when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
-        Plan takeover = when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
+        Plan noteTakeoverLimit = when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
         if (!write) {
-            return sequence(prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), takeover);
+            return sequence(prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteTakeoverLimit);
         }
+        // A write fault also makes the PTEs that it has installed dirty.
         return given(before -> sequence(
                 prefer(freeSlotFirst, setPteFirst),
                 given(m -> FaultPlans.dirty(mm, FaultPlans.newCleanPtes(mm, before, m))),
                 given(m -> freeSlot(before, m)),
                 wasCached ? copyIfQueuedForMlock() : DONE,
-                takeover));
+                noteTakeoverLimit));
     }
 
     /**
@@ -230,7 +254,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
             return false;
         }
         Folio folio = m.folio(pte.page());
-        return (folio.large() || !write)
+        boolean noCowFollows = folio.large() || !write;
+        return noCowFollows
                 && !folio.cached()
                 && !folio.ksm()
                 && !Rmap.of(m, pte.page()).isShared(m);
@@ -257,10 +282,13 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         return rmap.isMlocked(m) ? either(free, unlocked) : unlocked;
     }
 
-    /** A write by the only mapper frees the slot. Linux 7.3 also frees every slot on a synchronous device. */
+    /**
+     * Decides whether to run {@code free} in a VMA that is not locked. A write by the only mapper frees the slot. Linux
+     * 7.3 also frees every slot on a synchronous device.
+     */
     private Plan freeSlotOfUnlocked(Machine before, Machine m, Rmap rmap, Plan free) {
         if (write && !rmap.isShared(m)) {
-            // Linux 6.12 counts the references of a large folio, and so also its other PTEs.
+            // Linux 6.12 goes by the folio's reference count, so other PTEs of a large folio make it keep the slot.
             return before.mappingsOfFolio(rmap.head()) > 0 ? byRelease(DONE, free) : prefer(free, DONE);
         }
         return isSynchronousDevice(m) ? byRelease(DONE, free) : prefer(DONE, free);

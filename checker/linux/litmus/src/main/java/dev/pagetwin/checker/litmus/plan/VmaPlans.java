@@ -51,7 +51,19 @@ import java.util.function.UnaryOperator;
 
 /**
  * Builds the {@link Plan}s of the calls that change VMAs and processes: mmap, munmap, mprotect, mremap, fork and exit.
- * See {@link Plans} for the combinators.
+ *
+ * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
+ * {@link Plans}, in which {@code m} is the model's current state:
+ *
+ * <ul>
+ *   <li>{@code take} runs an operation, and {@code attempt} does so only if its guard allows it.
+ *   <li>{@code given} builds a plan from the state at that point.
+ *   <li>{@code first} runs the first plan that can run, and {@code either} explores all of them.
+ *   <li>{@code prefer} and {@code usuallyIf} follow Linux's usual policy, though another choice would be legal.
+ *   <li>{@code byRelease} has one plan for Linux 6.12 and one for 7.3.
+ *   <li>{@code orFailing} adds what happens if an allocation is made to fail.
+ *   <li>{@code meets} notes a known difference from Linux, and {@code lacks} gives up on what is not modelled.
+ * </ul>
  *
  * <p>The plans imitate the executor, which makes a test's calls on a real kernel. In particular, a call that has failed
  * because of an injected allocation failure is made again.
@@ -105,12 +117,15 @@ final class VmaPlans {
             }
             return sequence(
                     take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
-                    eachPte(new Batch.Protect(mm), single, Plans::repeat),
+                    pteLoop(new Batch.Protect(mm), single, Plans::repeat),
                     when(m -> addsMte && continuesFolio(m, part), byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));
         });
     }
 
-    /** Whether the range begins within a large folio, whose page before it has the same protection and tagging. */
+    /**
+     * Whether the first page of the range and the page before it belong to one folio, and have the same protection and
+     * tagging.
+     */
     private static boolean continuesFolio(Machine m, Span span) {
         Pte.Present first = m.mm(span.mm()).present(span.va());
         Pte.Present before =
@@ -127,7 +142,7 @@ final class VmaPlans {
      *
      * @param loop turns the plan for one round into the whole loop
      */
-    private static Plan eachPte(Op batch, Plan single, UnaryOperator<Plan> loop) {
+    private static Plan pteLoop(Op batch, Plan single, UnaryOperator<Plan> loop) {
         return when(
                 m -> m.folios().any(Folio::large),
                 byRelease(loop.apply(single), loop.apply(first(take(batch), single))),
@@ -140,6 +155,7 @@ final class VmaPlans {
      */
     static Plan mremap(Call call, Span span) {
         MmId mm = span.mm();
+        // Null if the range stays where it is.
         Va to = call.get(Arg.TO) == call.va() ? null : Va.of(call.get(Arg.TO));
         Op begin = new Mremap(mm, span.va(), span.len(), call.destination().len(), to);
         return given(m -> {
@@ -153,15 +169,21 @@ final class VmaPlans {
                     default -> lacks("an mremap that is " + rejection.text());
                 };
             }
-            Op batch = new Batch.Move(mm);
-            Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
-            // After the failure, the same steps move the PTEs back.
-            Plan failAndRollBack = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), eachPte(batch, single, Plans::repeat));
-            Plan failed = sequence(failAndRollBack, mremap(call, span));
-            Plan moved = call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
-            Plan moveAll = eachPte(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
-            return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
+            return moveRange(m, call, span, begin);
         });
+    }
+
+    /** The steps of an mremap whose first operation, {@code begin}, is accepted in the state {@code m}. */
+    private static Plan moveRange(Machine m, Call call, Span span, Op begin) {
+        MmId mm = span.mm();
+        Op batch = new Batch.Move(mm);
+        Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
+        // After the failure, the same steps move the PTEs back.
+        Plan failAndRollBack = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), pteLoop(batch, single, Plans::repeat));
+        Plan failed = sequence(failAndRollBack, mremap(call, span));
+        Plan moved = call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
+        Plan moveAll = pteLoop(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
+        return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
     }
 
     /**
@@ -169,7 +191,8 @@ final class VmaPlans {
      * lead to {@code failed} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new page table.
      */
     private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
-        return first(orFailing(sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed))), failed), moved);
+        Plan moveOneAndGoOn = sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed)));
+        return first(orFailing(moveOneAndGoOn, failed), moved);
     }
 
     /**
@@ -196,7 +219,8 @@ final class VmaPlans {
      * VMA.
      */
     private static Plan keepSourceMapped(Span span, Vma vma) {
-        return vma.equals(new Vma(vma.prot(), vma.mte()))
+        boolean isPlain = vma.equals(new Vma(vma.prot(), vma.mte()));
+        return isPlain
                 ? take(new Mmap(span.mm(), span.va(), span.len(), vma.prot(), vma.mte()))
                 : lacks("dontunmap=yes on a shared, locked or advised VMA");
     }
@@ -206,15 +230,12 @@ final class VmaPlans {
      * made again.
      */
     static Plan fork(MmId mm, MmId child) {
-        Plan copyNext = first(
-                take(new Batch.Fork(mm)),
-                orFailing(
-                        take(new Fork.CopyPte(mm, Op.Alloc.OK)),
-                        sequence(take(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zap(child))),
-                Allocation.page(page -> new ForkCopy(mm, page), zap(child)));
-        return repeatWhile(
-                m -> !m.alive(child),
-                sequence(take(new Fork(mm, child)), repeatWhile(m -> m.beingForked(child), copyOrSkipNextPte(copyNext, mm))));
+        Plan failAndTearDown = sequence(take(new Fork.CopyPte(mm, Op.Alloc.FAILS)), zap(child));
+        Plan sharePage = orFailing(take(new Fork.CopyPte(mm, Op.Alloc.OK)), failAndTearDown);
+        Plan copyPage = Allocation.page(page -> new ForkCopy(mm, page), /* afterFailure= */ zap(child));
+        Plan copyNext = first(take(new Batch.Fork(mm)), sharePage, copyPage);
+        Plan copyAll = repeatWhile(m -> m.beingForked(child), copyOrSkipNextPte(copyNext, mm));
+        return repeatWhile(m -> !m.alive(child), sequence(take(new Fork(mm, child)), copyAll));
     }
 
     /**
@@ -233,7 +254,8 @@ final class VmaPlans {
                     .filter(ptes::has)
                     .toList();
             Plan plan;
-            if (!populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero)) {
+            boolean mapsOnlyZeroPage = populated.stream().allMatch(va -> ptes.at(va) instanceof Pte.Zero);
+            if (!mapsOnlyZeroPage) {
                 plan = copyNext;
             } else if (!populated.get(0).equals(fork.next())) {
                 // The VMA's first PTE has decided for the whole VMA.
@@ -247,6 +269,7 @@ final class VmaPlans {
 
     /** {@code MADV_DONTFORK}, {@code MADV_WIPEONFORK} and their opposites. */
     static Plan adviseFork(Span span, ForkAdvice advice) {
+        // A shared VMA refuses MADV_WIPEONFORK.
         return span.advise(
                 vma -> advice == ForkAdvice.WIPEONFORK && vma.shared(),
                 part -> take(new MadviseFork(part.mm(), part.va(), part.len(), advice)));

@@ -26,9 +26,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * One run of a case of a litmus test: executes its calls on a design, in lockstep with the specification, and collects
- * the outcome.
+ * the outcome. A <em>design</em> is an implementation of the model, and the <em>outcome</em> consists of the facts that
+ * the calls show, such as their results.
  *
- * <p>Each call is executed move by move along its plan ({@link CallInProgress}). In a race, the first call is one
+ * <p>Each call has a <em>plan</em>: the operations of the specification that Linux takes for it. A <em>move</em> takes
+ * the next operation of a plan, or ends the call ({@link CallInProgress}). In a race, the first call is one
  * thread, and the other calls are a second. Wherever several moves are possible, {@link Decisions} picks one, so that
  * the runs of a case together cover all of them.
  *
@@ -59,17 +61,27 @@ final class CaseRun {
 
     private final Litmus.Case testCase;
     private final List<Call> calls;
+    /** The design and the specification, which take each operation together. */
     private final LiveRun run;
     private final Decisions decisions;
+    /** Notes, over all runs of the case, which settings have had an effect. */
     private final SetupEffects effects;
+    /** Answers a plan's questions about Linux's release and policy. */
     private final ReleaseChoice choosing;
+    /** The kernel settings that calls can change, such as the folio sizes. Provides the plan of each call. */
     private final GuestSettings settings;
+    /** What each call has shown so far, by its index. */
     private final List<CallFacts> facts = new ArrayList<>();
+
+    // The trackers of state that the model lacks.
     private final HardwareDirtyBits dirtyBits = new HardwareDirtyBits();
     private final VmaOrigins vmaOrigins = new VmaOrigins();
     private final SlotOrigins slotOrigins = new SlotOrigins();
+    /** The limits that this run has met. */
     private final ReachedLimits limits = new ReachedLimits();
+    /** Whether an allocation has been made to fail. A run has at most one such failure. */
     private boolean hasInjected;
+    /** Whether the run has branched on readahead. See {@link #mergeWithEarlierRun}. */
     private boolean hadChoiceOfReadahead;
 
     CaseRun(Litmus.Case testCase, LiveRun run, Decisions decisions, SetupEffects effects, DataValues data) {
@@ -86,12 +98,12 @@ final class CaseRun {
         }
     }
 
-    /** The release whose policy the run has followed, such as {@code 6.12}; empty if both have this run. */
+    /** The release whose policy the run has followed, such as {@code 6.12}. Empty if the run never had to choose. */
     String release() {
         return choosing.chosen();
     }
 
-    /** See {@link ReachedLimits#hidden}. */
+    /** For each limit that the run has met, the names of the facts that it has made unknown. */
     Map<ModelLimit, Set<String>> limits() {
         return limits.hidden();
     }
@@ -100,6 +112,7 @@ final class CaseRun {
     Answer makeCalls() throws ModelLacks {
         int first = 0;
         while (first < calls.size()) {
+            // A call with race=N races with the next N calls.
             int end = Math.min(calls.size(), first + 1 + calls.get(first).get(Arg.RACE));
             interleave(new Task(first, first + 1), new Task(first + 1, end));
             first = end;
@@ -122,8 +135,8 @@ final class CaseRun {
         }
     }
 
+    /** The outcome so far: the facts that the calls have shown, and the counters and costs that the test asks for. */
     private Answer outcome() {
-
         Answer shown = new Answer(facts.stream().map(CallFacts::shown).toList());
         return testCase.facts()
                 .outcomeOf(shown, (measure, fact) -> facts.get(fact.call()).measure(fact.name()));
@@ -135,6 +148,7 @@ final class CaseRun {
         boolean hasStarted = false;
         while (!(first.isDone() && second.isDone()) && !run.isOver()) {
             Task other = running == first ? second : first;
+            // The moves of the running thread come first in this list, and those of the other thread after them.
             List<PlanMove> moves = moves(running);
             int ownMoves = moves.size();
             boolean maySwitchThread = ownMoves != 1 || running.current == null || isPreemptible(moves.get(0));
@@ -171,6 +185,7 @@ final class CaseRun {
         return !(op instanceof Mmap || op instanceof Shmem.Mmap || op instanceof Mprotect);
     }
 
+    /** The moves that a thread can make now, in a new list. */
     private List<PlanMove> moves(Task task) {
         List<PlanMove> moves = new ArrayList<>();
         if (!task.isDone()) {
@@ -180,11 +195,13 @@ final class CaseRun {
         return moves;
     }
 
+    /** The thread's current call, or a fresh one if that call has taken no operation yet. */
     private CallInProgress callOf(Task task) {
         CallInProgress current = task.current;
         return current != null ? current : new CallInProgress(settings.plans().of(calls.get(task.call)), choosing);
     }
 
+    /** Makes a move: records its remarks, and then takes its operation or, if it has none, ends the call. */
     private void makeMove(Task task, PlanMove move) throws ModelLacks {
         CallFacts callFacts = facts.get(task.call);
         for (Remark remark : move.remarks()) {
@@ -207,6 +224,7 @@ final class CaseRun {
         }
     }
 
+    /** Acts on what a plan reports about the run itself: a lacking feature, an injected failure, or a limit. */
     private void noteRemark(Remark remark) throws ModelLacks {
         if (remark.kind() == Remark.Kind.LACKS) {
             throw new ModelLacks(remark.value());
@@ -231,7 +249,8 @@ final class CaseRun {
         current.make(move, run);
         choosing.afterStep(run.machine());
         dirtyBits.afterStep(op, before, run.machine());
-        if (run.twin().result().equals(Result.OK)) {
+        boolean hasSucceeded = run.twin().result().equals(Result.OK);
+        if (hasSucceeded) {
             callFacts.count(op, before, run.machine());
             vmaOrigins.afterStep(op, before);
             slotOrigins.afterStep(op, before);

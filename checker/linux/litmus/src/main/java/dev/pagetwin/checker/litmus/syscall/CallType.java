@@ -11,15 +11,18 @@ import java.util.stream.Stream;
  *
  * <p>Each constant has the call's name and the names of its arguments ({@link Arg}), the {@link Rule} that specifies
  * its behaviour, and {@link CallFlag}s that say what it reports and how it behaves in races. A call with
- * {@link Rule#INVISIBLE} may return anything, and must leave all data, tags and VMAs unchanged.
+ * {@link Rule#INVISIBLE} may return anything, and must leave all data, tags and VMAs unchanged. For example,
+ * {@code LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA)} is written as {@code load va=2 granule=1} in a
+ * program, is judged by the rule {@code Reads.LOAD}, and reports the data that it has read.
  */
 public enum CallType {
-    /** The settings with which a program starts; not a step. */
+    /** The settings with which a program starts. It is written like a call, but is not one of the program's calls. */
     SETUP(
             "setup pages below hugetlb low tagged file origin sealed swap order smaller zswap mglru"
                     + " readahead limit slow-io settled io-errors cpus kmem ram unchecked handler tracking pool",
             Rule.UNDEFINED),
 
+    // Reads of data and tags, by the process or by the kernel on its behalf.
     READ("read va len", Reads.READ, CallFlag.READS_DATA, CallFlag.READS_TAGS),
     LOAD("load va granule", Reads.LOAD, CallFlag.READS_DATA),
     LDG("ldg va granule", Reads.LDG, CallFlag.READS_TAGS),
@@ -29,18 +32,23 @@ public enum CallType {
     DIRECT_WRITE("direct.write va granule", Reads.DIRECT_WRITE, CallFlag.HOLDS_PAGE, CallFlag.READS_DATA),
     PTRACE_PEEK("ptrace.peek va granule", Reads.PTRACE_PEEK, CallFlag.READS_TAGS),
     COREDUMP("coredump va len", Images.COREDUMP, CallFlag.READS_DATA, CallFlag.READS_TAGS),
+
+    // Writes of data and tags.
     STORE("store va len granule granules data vary", Writes.STORE),
     STG("stg va len granule granules tag vary", Writes.STG),
     VM_WRITE("vm.write va granule data", Writes.STORE, CallFlag.TEARS),
     MEM_WRITE("mem.write va granule data", Writes.MEM_WRITE, CallFlag.TEARS),
     DIRECT_READ("direct.read va granule data", Writes.DIRECT_READ, CallFlag.HOLDS_PAGE),
     PTRACE_POKE("ptrace.poke va granule tag", Writes.PTRACE_POKE),
+
+    // Tags of several pages at once, and the writes of a device to a pinned page.
     PTRACE_PEEK_RANGE("ptrace.peek-range va len granule", TagRanges.COPY, CallFlag.READS_TAGS),
     PTRACE_POKE_RANGE("ptrace.poke-range va len granule tag vary", TagRanges.COPY),
     PIN("pin va", Pins.PIN),
     DMA("dma va granule data", Pins.DMA, CallFlag.TEARS),
     UNPIN("unpin", Pins.UNPIN),
 
+    // Accesses by a KVM guest, whose memory is that of the calling process.
     GUEST_LDG("guest.ldg va len granule log", KvmGuests.LDG, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
     GUEST_STG("guest.stg va len granule tag vary log", KvmGuests.WRITE, CallFlag.BY_GUEST),
     GUEST_STORE("guest.store va len granule data vary log", KvmGuests.WRITE, CallFlag.BY_GUEST),
@@ -49,6 +57,7 @@ public enum CallType {
     GUEST_PEEK_RANGE("guest.peek-range va len log cut", KvmGuests.COPY, CallFlag.BY_GUEST, CallFlag.READS_TAGS),
     GUEST_POKE_RANGE("guest.poke-range va len tag vary log cut", KvmGuests.COPY, CallFlag.BY_GUEST),
 
+    // Calls that change VMAs and processes.
     MMAP("mmap va len prot mte map off populate noreserve growsdown device wide beyond", Mappings.MMAP),
     MUNMAP("munmap va len", Mappings.MUNMAP),
     MUNMAP_ALL("munmap.all", Mappings.MUNMAP_ALL),
@@ -61,6 +70,7 @@ public enum CallType {
     FORK("fork child", Processes.FORK),
     EXIT("exit", Processes.EXIT),
 
+    // Advice whose effect a process can notice.
     DONTNEED("madvise.dontneed va len", Madvise.DONTNEED),
     DONTNEED_LOCKED("madvise.dontneed-locked va len", Madvise.DONTNEED_LOCKED),
     FREE("madvise.free va len", Madvise.FREE),
@@ -71,6 +81,7 @@ public enum CallType {
     GUARD_INSTALL("madvise.guard-install va len", Madvise.GUARD_INSTALL),
     GUARD_REMOVE("madvise.guard-remove va len", Madvise.GUARD_REMOVE),
 
+    // Calls on the one file that a program has.
     REMOVE("madvise.remove va len", FileCalls.REMOVE),
     PUNCH("punch off len granule", FileCalls.PUNCH),
     TRUNCATE("truncate off granule", FileCalls.TRUNCATE),
@@ -79,6 +90,7 @@ public enum CallType {
     FILE_UDMABUF("file.udmabuf off granule", FileCalls.UDMABUF, CallFlag.HOLDS_PAGE),
     FILE_WRITE("file.write off granule data io", FileCalls.WRITE, CallFlag.TEARS),
 
+    // userfaultfd.
     UFFD_REGISTER("uffd.register va len mode ends-wp", Userfaultfd.REGISTER),
     UFFD_UNREGISTER("uffd.unregister va len", Userfaultfd.UNREGISTER),
     UFFD_PROTECT("uffd.protect va len wp", WriteProtection.PROTECT),
@@ -89,13 +101,14 @@ public enum CallType {
     UFFD_CONTINUE("uffd.continue va len", Userfaultfd.CONTINUE),
     UFFD_MOVE("uffd.move va len to", Userfaultfd.MOVE, CallFlag.FILLS),
 
+    // Self-contained tests of what Linux documents about MTE, and of requests that it must refuse.
     MTE_STATE("mte.state enable checks store-only include tco preferred across show", ThreadAbi.STATE),
     MTE_ACCESS("mte.access enable checks store-only tco preferred across by amid tag sigsegv", ThreadAbi.ACCESS),
     MTE_POINTER("mte.pointer enable in tag", ThreadAbi.POINTER),
     GUEST_REFUSAL("guest.refusal flaw", KvmGuests.REFUSAL),
     MTE_REFUSAL("mte.refusal of", ThreadAbi.REFUSAL),
 
-    // Only unchecked programs make these.
+    // The specification does not define these, so only a program with the setting "unchecked" may make them.
     UFFD_POISON("uffd.poison va len", Rule.UNDEFINED),
     UFFD_CLOSE("uffd.close", Rule.UNDEFINED),
     HWPOISON("hwpoison va", Rule.UNDEFINED),
@@ -172,11 +185,12 @@ public enum CallType {
                 .orElseThrow(() -> new IllegalArgumentException("found " + text + ", expected a call such as mmap"));
     }
 
-    /** The name in a counterexample. */
+    /** The call's name in a program or a litmus test, such as {@code madvise.free}. */
     public String text() {
         return text;
     }
 
+    /** The arguments that the call takes, in the order of {@link Arg}. */
     public List<Arg> args() {
         return argsInOrder;
     }
@@ -198,19 +212,22 @@ public enum CallType {
         return invisible() || rule.judge() == Rule.ANY_RESULT || has(CallFlag.FILLS);
     }
 
-    /** Whether the call is a memory access. It changes no VMA, and what it observes tells when it took effect. */
+    /**
+     * Whether the call is a memory access. Such a call changes no VMA, and in a race the values that it has read show
+     * when it took effect.
+     */
     public boolean access() {
         boolean touchesMemory = this == READ || this == COREDUMP || byGuest() || takes(Arg.GRANULE);
         return touchesMemory && rule.effect() == Rule.NO_EFFECT;
     }
 
-    /** Whether the call is an access that reports this field of a granule. */
+    /** Whether the call is an access that reports a granule's data or its tag, as {@code field} says. */
     public boolean reads(Content.Field field) {
         boolean readsFile = access() && takes(Arg.OFF) && !takes(Arg.DATA);
-        return readsMapped(field) || readsFile && field == Content.Field.DATA;
+        return readsMapped(field) || (readsFile && field == Content.Field.DATA);
     }
 
-    /** Whether the call reports this field of a granule that it reaches by its address. */
+    /** Like {@link #reads}, but only for a granule that the call reaches by its address, and not through the file. */
     public boolean readsMapped(Content.Field field) {
         return has(field == Content.Field.TAG ? CallFlag.READS_TAGS : CallFlag.READS_DATA);
     }
@@ -221,8 +238,8 @@ public enum CallType {
     }
 
     /**
-     * Whether the call works on an address of the caller: not of a guest or another task, and not only to select pages
-     * of a report.
+     * Whether the call passes one of the caller's own addresses to the kernel or the CPU. The address of a guest or of
+     * another task does not count, nor does the range that {@code observe} reports on.
      */
     public boolean passesAddress() {
         boolean ofAnotherTask = byGuest() || this == COREDUMP || text.startsWith("ptrace.");

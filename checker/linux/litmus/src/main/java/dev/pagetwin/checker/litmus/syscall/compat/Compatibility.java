@@ -260,7 +260,7 @@ public final class Compatibility {
         BitSet affected = new BitSet();
         for (Call call : program.calls()) {
             if (wanted.test(call)) {
-                // A VMA that grows down may reach any lower page, and a wide call reaches beyond its own range.
+                // A VMA that grows down may reach any lower page, and a wide mapping goes on beyond the call's range.
                 int start = program.uses(Arg.GROWSDOWN) ? 0 : call.va();
                 int end = call.has(Arg.WIDE) ? Arg.PAGES.max() : call.range().end();
                 affected.set(start, end);
