@@ -47,11 +47,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class DeclaredSymmetry {
     private static final int RUNS = 8;
-    private static final int STEPS = 40;
+    private static final int STEPS_PER_RUN = 40;
 
     /** How a message names each of the {@link IdKinds}. */
     private static final List<String> KIND_NAMES = List.of("processes", "frames", "slots");
-    
+
     private final Question question;
     private final Bounds bounds;
     private final Design design;
@@ -95,15 +95,8 @@ final class DeclaredSymmetry {
     private List<Op> randomSteps() {
         List<Op> ops = new ArrayList<>();
         Machine m = Machine.boot(bounds);
-        for (int step = 0; step < STEPS; step++) {
-            Map<Integer, List<Op>> byKind = new TreeMap<>();
-            for (int action = 0; action < actionTable.size(); action++) {
-                if (!actionTable.onlyObserves(action) && actionTable.op(action).guard(m) == null) {
-                    byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
-                            .add(actionTable.op(action));
-                }
-            }
-            Op op = drawStep(new ArrayList<>(byKind.values()), m, ops);
+        for (int step = 0; step < STEPS_PER_RUN; step++) {
+            Op op = drawStep(allowedByKind(m), m, ops);
             if (op == null) {
                 break;
             }
@@ -113,6 +106,18 @@ final class DeclaredSymmetry {
         return ops;
     }
 
+    /** The operations that the specification allows in this state, in one list for each kind, without observations. */
+    private List<List<Op>> allowedByKind(Machine m) {
+        Map<Integer, List<Op>> byKind = new TreeMap<>();
+        for (int action = 0; action < actionTable.size(); action++) {
+            Op op = actionTable.op(action);
+            if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
+                byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>()).add(op);
+            }
+        }
+        return new ArrayList<>(byKind.values());
+    }
+
     /**
      * Draws a step that changes the state, preferring the kinds that the run has taken least often; null if there is
      * none.
@@ -120,6 +125,7 @@ final class DeclaredSymmetry {
      * @param kinds the allowed operations, one list for each kind
      */
     private @Nullable Op drawStep(List<List<Op>> kinds, Machine m, List<Op> earlier) {
+        // The sort is stable, so the shuffle breaks its ties.
         Collections.shuffle(kinds, random);
         kinds.sort(Comparator.comparingLong(kind -> countOfSameKind(kind.get(0), earlier)));
         for (List<Op> kind : kinds) {
@@ -136,7 +142,7 @@ final class DeclaredSymmetry {
     private static long countOfSameKind(Op op, List<Op> ops) {
         return ops.stream().filter(op.getClass()::isInstance).count();
     }
-    
+
     /** Boots the design, takes the prefix without recording it, and records the other operations. */
     private Trace trace(List<Op> prefix, List<Op> ops) {
         Kernel kernel = design.boot(bounds);
@@ -159,7 +165,8 @@ final class DeclaredSymmetry {
      */
     private boolean storesIds(int kind, List<Op> ops, Trace original) {
         int[] newIds = randomRenaming(kind);
-        if (IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id)) {
+        boolean isIdentity = IntStream.range(0, newIds.length).allMatch(id -> newIds[id] == id);
+        if (isIdentity) {
             return false;
         }
         // The machine boots with process 0. To renumber that, it forks a process with the new number, and exits.

@@ -26,7 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>preset</em> is the named configuration that was searched: the size of the machine and the enabled operations.
  *
  * @param outcome the engine's result
- * @param failing a shortest operation sequence that ends in a matching failure, or null if none was found
+ * @param failing a shortest operation sequence that ends in a failure that {@link Question#wanted} selects, or null if
+ *     none was found
  * @param bytes peak memory use of the tables and queue
  * @param nanos elapsed nanoseconds
  */
@@ -44,7 +45,8 @@ public record ExplorationResult(
     }
 
     /**
-     * The number of states that tested a progress property: busy ones that calls finish, idle ones that all is freed.
+     * The number of states that have tested a progress property. A state with work in progress tests that its calls can
+     * finish. An idle state tests that all memory can be freed.
      */
     public long tested(Liveness property) {
         return counter(CoverageCounters.liveness(property));
@@ -113,7 +115,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.WIDE);
     }
 
-    /** The design's own conditions that hold in no state. */
+    /** The conditions that the design declares with {@code @Sometimes}, and that hold in no state. */
     public List<String> conditionsNeverMet() {
         List<String> names = question.sometimes();
         return names.stream()
@@ -128,6 +130,7 @@ public record ExplorationResult(
     /** Coverage counts by name: property preconditions, races, and the rejections that were given. */
     public Map<String, Long> coverageCounts() {
         Map<String, Long> counts = new TreeMap<>();
+        // The counters of preconditions and races come first, then those of rejections. STUCK is the first of the rest.
         for (int i = 0; i < CoverageCounters.STUCK; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
             if (i < CoverageCounters.REJECTIONS || counter(i) > 0) {
@@ -220,13 +223,17 @@ public record ExplorationResult(
         void visit(OpKind kind, Op op, long count);
     }
 
+    /**
+     * Visits each of the preset's operations, with each combination of arguments. The engine numbers them in this
+     * order, and calls them actions.
+     */
     private void eachAction(ActionVisitor visitor) {
-        List<List<Op>> alphabet = question.preset().alphabet();
+        List<List<Op>> opsByKind = question.preset().alphabet();
         int action = 0;
-        for (int kind = 0; kind < alphabet.size(); kind++) {
-            for (Op op : alphabet.get(kind)) {
-                visitor.visit(
-                        Ops.KINDS.get(kind), op, outcome.actions().get(action++).taken());
+        for (int kind = 0; kind < opsByKind.size(); kind++) {
+            for (Op op : opsByKind.get(kind)) {
+                visitor.visit(Ops.KINDS.get(kind), op, outcome.actions().get(action).taken());
+                action++;
             }
         }
     }

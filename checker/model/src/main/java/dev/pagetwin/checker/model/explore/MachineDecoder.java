@@ -26,6 +26,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SharedFile;
 import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.TagStore;
 import dev.pagetwin.spec.state.Tags;
 import dev.pagetwin.spec.state.Va;
@@ -37,11 +38,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * mirrors the one of the same name there, which shows what each value means. Java evaluates arguments from left to
  * right, so a constructor call reads its components in their order. An optional value is a flag, followed by the value
  * if the flag is set. Not thread-safe.
+ *
+ * <p>A <em>flag</em> is one bit, and a <em>nibble</em> is four: enough for an enum constant, a tag or a data value. The
+ * <em>ghost</em> of an address is the specification's record of what user space has stored there. A <em>leaf</em> is a
+ * PMD mapping.
  */
 final class MachineDecoder {
+    /** The state at boot. A decoded state is built by adding to its maps. */
     private final Machine boot;
     private final Bounds bounds;
     private final Mm emptyMm;
+
+    /** The width of an id or a length in the encoding. */
     private final int idBits;
     private final Bits in = new Bits();
 
@@ -65,23 +73,16 @@ final class MachineDecoder {
             pages = pages.with(Pfn.of(i), page());
         }
         IdMap<SlotId, Slot> slots = boot.slots();
-        IdMap<SlotId, Tags> saved = boot.tagStore().saved();
+        IdMap<SlotId, Tags> savedTags = boot.tagStore().saved();
         for (int i = 0; i < bounds.slots(); i++) {
-            slots = slots.with(SlotId.of(i), new Slot(SlotState.values()[nibble()], nibble()));
+            slots = slots.with(SlotId.of(i), new Slot(SlotState.values()[nibble()], /* data= */ nibble()));
             if (flag()) {
-                saved = saved.with(SlotId.of(i), tags());
+                savedTags = savedTags.with(SlotId.of(i), tags());
             }
         }
         SharedFile file = file();
-        return new Machine(
-                bounds,
-                mms,
-                file,
-                folios,
-                pages,
-                slots,
-                new TagStore(saved),
-                IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]));
+        IdMap<SwapDeviceId, SwapDeviceState> devices = IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]);
+        return new Machine(bounds, mms, file, folios, pages, slots, new TagStore(savedTags), devices);
     }
 
     /** The length in words of the state that was decoded last. */
@@ -111,10 +112,10 @@ final class MachineDecoder {
                 ghost = ghost.with(va, content());
             }
             if (hasPin) {
-                pins = pins.with(va, new PinnedPage(pfn(), flag(), flag()));
+                pins = pins.with(va, new PinnedPage(pfn(), /* write= */ flag(), /* placed= */ flag()));
             }
             if (hasLeaf) {
-                leaves = leaves.with(va, new Leaf(nibble()));
+                leaves = leaves.with(va, new Leaf(/* order= */ nibble()));
             }
         }
         return new Mm(vmas, ptes, ghost, flag() ? call() : null, pins, leaves);
@@ -134,10 +135,10 @@ final class MachineDecoder {
     private @Nullable Pte pte() {
         return switch (nibble()) {
             case TypeCodes.PTE_NONE -> null;
-            case TypeCodes.PTE_PRESENT -> new Pte.Present(pfn(), prot(), flag(), flag(), AccessFlag.values()[nibble()], flag());
-            case TypeCodes.PTE_SWAP -> new Pte.Swap(slot(), flag());
-            case TypeCodes.PTE_MIGRATION -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], flag());
-            case TypeCodes.PTE_ZERO -> new Pte.Zero(flag(), flag());
+            case TypeCodes.PTE_PRESENT -> new Pte.Present(pfn(), prot(), /* tagged= */ flag(), /* dirty= */ flag(), AccessFlag.values()[nibble()], /* waits= */ flag());
+            case TypeCodes.PTE_SWAP -> new Pte.Swap(slot(), /* exclusive= */ flag());
+            case TypeCodes.PTE_MIGRATION -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], /* dirty= */ flag());
+            case TypeCodes.PTE_ZERO -> new Pte.Zero(/* readable= */ flag(), /* tagged= */ flag());
             default -> throw new IllegalStateException("unknown type of PTE");
         };
     }
@@ -145,14 +146,14 @@ final class MachineDecoder {
     /** Reads the call that a process has in progress, which starts with the number of its type. */
     private Call call() {
         return switch (nibble()) {
-            case TypeCodes.CALL_SWAPPING_IN -> new Call.SwappingIn(va(), slot(), flag() ? pfn() : null, flag());
-            case TypeCodes.CALL_RESERVING -> new Call.Reserving(va(), pfn(), pfn(), nibble(), flag());
-            case TypeCodes.CALL_PROTECTING -> new Call.Protecting(va(), va(), flag(), flag());
-            case TypeCodes.CALL_MOVING -> new Call.Moving(va(), number(), va(), number(), flag() ? va() : null, flag());
+            case TypeCodes.CALL_SWAPPING_IN -> new Call.SwappingIn(va(), slot(), /* page= */ flag() ? pfn() : null, /* bypass= */ flag());
+            case TypeCodes.CALL_RESERVING -> new Call.Reserving(va(), /* page= */ pfn(), /* next= */ pfn(), /* tries= */ nibble(), /* allocating= */ flag());
+            case TypeCodes.CALL_PROTECTING -> new Call.Protecting(/* next= */ va(), /* last= */ va(), /* clearing= */ flag(), /* sawUntagged= */ flag());
+            case TypeCodes.CALL_MOVING -> new Call.Moving(/* from= */ va(), /* len= */ number(), /* to= */ va(), /* size= */ number(), /* next= */ flag() ? va() : null, /* back= */ flag());
             case TypeCodes.CALL_FORKING -> new Call.Forking(MmId.of(number()), va());
-            case TypeCodes.CALL_ZAPPING -> new Call.Zapping(va(), va(), ZapReason.values()[nibble()]);
-            case TypeCodes.CALL_COLLAPSING -> new Call.Collapsing(va(), nibble(), pfn(), flag());
-            case TypeCodes.CALL_COPYING -> new Call.Copying(va(), pfn(), pfn(), flag());
+            case TypeCodes.CALL_ZAPPING -> new Call.Zapping(/* first= */ va(), /* last= */ va(), ZapReason.values()[nibble()]);
+            case TypeCodes.CALL_COLLAPSING -> new Call.Collapsing(va(), /* order= */ nibble(), pfn(), /* copied= */ flag());
+            case TypeCodes.CALL_COPYING -> new Call.Copying(va(), /* from= */ pfn(), /* to= */ pfn(), /* unshare= */ flag());
             case TypeCodes.CALL_POKING -> new Call.Poking(pfn());
             case TypeCodes.CALL_INSTALLING -> new Call.Installing(va(), slot(), pfn());
             default -> throw new IllegalStateException("unknown type of call");
@@ -162,7 +163,7 @@ final class MachineDecoder {
     private Folio folio() {
         int order = nibble();
         FolioLock lock = FolioLock.values()[nibble()];
-        Destination migratesTo = flag() ? new Destination(pfn(), flag(), flag()) : null;
+        Destination migratesTo = flag() ? new Destination(pfn(), /* moved= */ flag(), /* empty= */ flag()) : null;
         boolean dirty = flag();
         boolean writeback = flag();
         SlotId slot = flag() ? slot() : null;
@@ -172,11 +173,11 @@ final class MachineDecoder {
     }
 
     private Page page() {
-        return new Page(nibble(), tags(), TagState.values()[nibble()], flag(), flag());
+        return new Page(/* data= */ nibble(), tags(), TagState.values()[nibble()], /* exclusive= */ flag(), /* reserved= */ flag());
     }
 
     private Content content() {
-        return new Content(nibble(), tags(), flag());
+        return new Content(/* data= */ nibble(), tags(), /* discardable= */ flag());
     }
 
     private Tags tags() {

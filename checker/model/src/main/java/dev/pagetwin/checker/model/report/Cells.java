@@ -30,8 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Describes one state in words, for the timelines that {@link Lanes} builds. Each object (a process, an address, a page
  * frame, a swap slot and so on) gets a list of attributes, such as
- * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object always has the same number of
- * attributes in the same order, so two states can be compared attribute by attribute.
+ * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. Its key is its {@link LaneKind} with the name
+ * that the timeline shows. An object always has the same number of attributes in the same order, so two states can be
+ * compared attribute by attribute.
  *
  * <p>The specification's record of what user space has stored is left out.
  */
@@ -40,7 +41,10 @@ final class Cells {
 
     private Cells() {}
 
-    /** The attributes by object name. All states with the same bounds have the same keys and order. */
+    /**
+     * The attributes of each object in the state of one side, specification or implementation. All states with the same
+     * bounds have the same keys, in the same order.
+     */
     static Map<LaneKind.Key, List<String>> of(RecordedRun.Side side) {
         Cells cells = new Cells();
         Machine m = side.machine();
@@ -81,7 +85,8 @@ final class Cells {
             if (mm == null) {
                 put(address, vmaText(null), pteText(null), pinText(null));
             } else {
-                String pte = pteText(mm.ptes().get(va)) + (mm.leafOf(va) == null ? "" : " PMD-mapped");
+                boolean isPmdMapped = mm.leafOf(va) != null;
+                String pte = pteText(mm.ptes().get(va)) + (isPmdMapped ? " PMD-mapped" : "");
                 put(address, vmaText(mm.vmas().get(va)), pte, pinText(mm.pins().get(va)));
             }
         }
@@ -168,17 +173,19 @@ final class Cells {
             return "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
         }
         if (pte instanceof Pte.Migration migration) {
-            String kind;
-            if (migration.writable()) {
-                kind = " rw";
-            } else if (migration.exclusive()) {
-                kind = " ro exclusive";
-            } else {
-                kind = " ro";
-            }
-            return "-> " + migration.page() + " migrating" + kind + (migration.dirty() ? " dirty" : "");
+            return "-> " + migration.page() + " migrating" + migrationAccessText(migration) + (migration.dirty() ? " dirty" : "");
         }
-        return pte instanceof Pte.Swap swapped ? "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "") : "no PTE";
+        if (pte instanceof Pte.Swap swapped) {
+            return "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");
+        }
+        return "no PTE";
+    }
+
+    private static String migrationAccessText(Pte.Migration migration) {
+        if (migration.writable()) {
+            return " rw";
+        }
+        return migration.exclusive() ? " ro exclusive" : " ro";
     }
 
     private static String pinText(@Nullable PinnedPage pin) {

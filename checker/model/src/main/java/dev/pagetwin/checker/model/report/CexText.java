@@ -37,6 +37,7 @@ public final class CexText {
     /** A report lists this many differences, and counts the others. */
     private static final int DIFFERENCES_SHOWN = 6;
 
+    /** The width of the column of names, such as "design" and "machine", at the end of the output. */
     private static final int FIELD_NAME_WIDTH = 10;
 
     private final Counterexample cex;
@@ -52,7 +53,7 @@ public final class CexText {
     public static List<String> lines(Counterexample cex, RecordedRun recording, Colours colours) {
         CexText text = new CexText(cex, colours);
         Wrap.words("", FailureSentence.of(cex)).forEach(line -> text.lines.add(colours.bad(line)));
-        // The title and the description of a new file only repeat its steps.
+        // An untitled file has a generated title and description, which only repeat its steps.
         if (!cex.isUntitled()) {
             text.addHeading(cex.title());
             cex.description().forEach(line -> text.lines.addAll(Wrap.words("  ", line)));
@@ -82,9 +83,14 @@ public final class CexText {
     }
 
     private void addStepsAndFailure(RecordedRun recording) {
-        Divergence divergence = cex.divergence();
         lines.addAll(StepsText.lines(cex, recording));
         lines.add("");
+        addBrokenProperties(cex.divergence());
+        addDifferences(cex.divergence());
+    }
+
+    /** States the first broken property in full, and only names the others. */
+    private void addBrokenProperties(Divergence divergence) {
         String step = "step " + divergence.step();
         Map<String, String> sentences = sentences(cex);
         List<String> broken = divergence.broken();
@@ -95,6 +101,9 @@ public final class CexText {
         if (broken.size() > 1) {
             lines.addAll(wrapWithHangingIndent("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
         }
+    }
+
+    private void addDifferences(Divergence divergence) {
         List<Difference> differences = differencesToList(divergence);
         differences.stream()
                 .limit(DIFFERENCES_SHOWN)
@@ -117,12 +126,12 @@ public final class CexText {
                 .toList();
     }
 
+    /** One line for a difference. One that only gives context has no expected value. */
     private static String describe(Difference difference) {
-
-        return difference.path() + ": "
-                + (difference.isContext()
-                        ? difference.impl()
-                        : "found " + difference.impl() + ", expected " + difference.spec());
+        if (difference.isContext()) {
+            return difference.path() + ": " + difference.impl();
+        }
+        return difference.path() + ": found " + difference.impl() + ", expected " + difference.spec();
     }
 
     /** Wraps a text, and indents all its lines but the first. */
@@ -199,7 +208,7 @@ public final class CexText {
         return sentences;
     }
 
-    /** The harm and the source of each hardware rule that a counterexample breaks, by the rule's name. */
+    /** For each hardware rule that a counterexample breaks, by name: what can go wrong, and where the rule is from. */
     public static Map<String, List<String>> rationales(Counterexample cex) {
         Map<String, List<String>> rationales = new LinkedHashMap<>();
         cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));

@@ -48,7 +48,8 @@ public final class FailureAdvice {
      */
     public static List<String> lines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
-        if (!loadArguments(design).isEmpty()) {
+        boolean isLoadedByUser = !loadArguments(design).isEmpty();
+        if (isLoadedByUser) {
             lines.add(replay(cex, design, file));
             lines.add("to keep it as a test: copy it to src/test/counterexamples, and extend LockstepContract");
         } else if (cex.bug() != null || hasKnownBug(design)) {
@@ -78,7 +79,7 @@ public final class FailureAdvice {
             String options = arguments.stream().map(FailureAdvice::shellQuoted).collect(Collectors.joining(" "));
             return command + (cex.compare() == Compare.STATE ? " --strict " : " ") + options;
         }
-        boolean isNamedByFile = cex.bug() != null || design != null && isBuiltIn(design);
+        boolean isNamedByFile = cex.bug() != null || (design != null && isBuiltIn(design));
         return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
     }
 
@@ -94,14 +95,17 @@ public final class FailureAdvice {
         return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + shellQuoted(design.name());
     }
 
-    /** The arguments with which a replay loads the design. One of ours needs none, since its file names it. */
+    /**
+     * The arguments with which a replay loads the design. A built-in design needs none, since the counterexample names
+     * it.
+     */
     private static List<String> loadArguments(Design design) {
         return isBuiltIn(design) ? List.of() : design.origin().loadArguments();
     }
 
     /**
      * The lines that follow the failure's sentence: what the run shows about places in the source. There are none for a
-     * seeded bug, whose place is known, or for C source, whose own notes have them.
+     * seeded bug, whose place is known, or for a design in C, which reports such places itself.
      */
     public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
@@ -173,6 +177,7 @@ public final class FailureAdvice {
         return classes.stream().map(FailureAdvice::sourceOf).toList();
     }
 
+    /** The source file of a top-level class, relative to the top of a checkout. */
     private static String sourceOf(Class<?> type) {
         String module = type.getName().startsWith(Kernel.class.getPackageName()) ? "impl" : "checker/model";
         return module + "/src/main/java/" + type.getName().replace('.', '/') + ".java";
@@ -180,6 +185,7 @@ public final class FailureAdvice {
 
     /** The file that implements an operation, relative to the top of a checkout. */
     public static String implementationOf(Class<?> operation) {
+        // The kernel saves and restores its state itself, so this operation has no file of its own.
         if (operation == Bulk.Snapshot.class) {
             return sourceOf(Kernel.class);
         }
@@ -218,6 +224,8 @@ public final class FailureAdvice {
     /** Quotes an argument for a POSIX shell, unless it has only harmless characters. */
     private static String shellQuoted(Object argument) {
         String word = argument.toString();
-        return word.matches("[\\w./:@-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        boolean isHarmless = word.matches("[\\w./:@-]+");
+        // A quote within the word closes the quoting, is escaped, and opens the quoting again.
+        return isHarmless ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 }

@@ -35,10 +35,14 @@ public final class HookText {
     /** A loop of more rounds is shown by its first call, its last, and a few that are about the failure. */
     private static final int MAX_ROUNDS_SHOWN = 4;
 
+    /** The most changed fields that are listed below one hook. */
     private static final int CHANGES_SHOWN = 8;
+
+    /** The most calls that {@link #addQueries} lists. */
     private static final int QUERIES_SHOWN = 2;
     private static final String INDENT = "  ";
 
+    /** The pages, slots and other objects that the failure is about. Calls on those are preferred. */
     private final Focus focus;
 
     /** Whether the step is the one that has failed. */
@@ -70,6 +74,7 @@ public final class HookText {
         List<String> lines = new ArrayList<>();
         for (Row row : rows(step, focus, failure, failing)) {
             String margin = row.nested() ? indent + INDENT : indent;
+            // Continuation lines are indented further than the first.
             List<String> wrapped = Wrap.words(margin + INDENT + INDENT, row.text());
             lines.add(margin + wrapped.get(0).strip());
             lines.addAll(wrapped.subList(1, wrapped.size()));
@@ -96,7 +101,7 @@ public final class HookText {
         boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
-                .filter(hook -> !hook.isMissing() || showsMissing && hook.returnsNothing())
+                .filter(hook -> !hook.isMissing() || (showsMissing && hook.returnsNothing()))
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
         text.addAbridged(/* nested= */ false, hooks, hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook)));
@@ -183,22 +188,30 @@ public final class HookText {
         }
         Set<Integer> shown = new TreeSet<>();
         for (List<Integer> rounds : roundsByLoop.values()) {
-            shown.add(rounds.get(0));
-            shown.add(rounds.get(rounds.size() - 1));
-            // The first and the last round leave room for two fewer in between.
-            rounds.stream()
-                    .skip(1)
-                    .filter(i -> rounds.size() <= MAX_ROUNDS_SHOWN
-                            || focus.isAbout(calls.get(i).operands().symbols()))
-                    .limit(MAX_ROUNDS_SHOWN - 2)
-                    .forEach(shown::add);
+            shown.addAll(roundsToShow(rounds, calls));
         }
-        int next = 0;
+        int firstUnlisted = 0;
         for (int i : shown) {
-            addCountOfOmitted(nested, i - next, "similar call");
+            addCountOfOmitted(nested, i - firstUnlisted, "similar call");
             addCall.accept(calls.get(i));
-            next = i + 1;
+            firstUnlisted = i + 1;
         }
+    }
+
+    /**
+     * Picks the first and the last round of a loop, and a few in between. In a long loop, those must be about the
+     * failure. A round is given by its index in {@code calls}.
+     */
+    private List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls) {
+        List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(rounds.size() - 1)));
+        boolean isShortLoop = rounds.size() <= MAX_ROUNDS_SHOWN;
+        int roomBetween = MAX_ROUNDS_SHOWN - shown.size();
+        rounds.stream()
+                .skip(1)
+                .filter(i -> isShortLoop || focus.isAbout(calls.get(i).operands().symbols()))
+                .limit(roomBetween)
+                .forEach(shown::add);
+        return shown;
     }
 
     /** The name and source line of a call and of each service that it has called. */
@@ -218,6 +231,7 @@ public final class HookText {
         lines.add(last + " ".repeat(Math.max(0, Wrap.WIDTH - last.length() - place.length())) + place);
     }
 
+    /** Adds a row such as "... 3 similar calls", unless the count is 0 or less. */
     private void addCountOfOmitted(boolean nested, int count, String noun) {
         if (count > 0) {
             rows.add(new Row(nested, "... " + Phrases.count(count, noun), "", /* byUser= */ false, /* isGap= */ true));

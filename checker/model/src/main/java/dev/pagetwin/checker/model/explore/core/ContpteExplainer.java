@@ -42,12 +42,14 @@ public final class ContpteExplainer {
         }
     }
 
+    /** Translates the kernel's addresses and PTEs into those of the core. */
     private final ContpteStates states;
     private final ContpteBlocks core;
 
     /** Whether the operation may clear the dirty bit of a PTE that stays valid. */
     private final boolean mayClean;
 
+    /** Is given the name of each step that the core takes. */
     private final Consumer<String> takenSteps;
 
     /** The kernel's valid PTEs after the writes so far. */
@@ -74,8 +76,12 @@ public final class ContpteExplainer {
             for (HardwareEvent event : events) {
                 if (event instanceof Flushed flush) {
                     flush(flush);
-                } else if (event instanceof PteWritten written && written.pages() == 1 && !explainWrite(written)) {
-                    return false;
+                } else if (event instanceof PteWritten written) {
+                    // A write that maps several pages is a PMD mapping, which the core does not have.
+                    boolean isOfOnePage = written.pages() == 1;
+                    if (isOfOnePage && !explainWrite(written)) {
+                        return false;
+                    }
                 }
             }
             for (Address address : List.copyOf(core.held().keySet())) {
@@ -91,7 +97,8 @@ public final class ContpteExplainer {
      * Translates a TLB flush. It counts only if it reaches all CPUs and devices, and is not in the middle of a block.
      */
     private void flush(Flushed flush) {
-        if (pendingWrites.isEmpty() && flush.agents().size() == Agent.values().length) {
+        boolean reachesAllTlbs = flush.agents().size() == Agent.values().length;
+        if (pendingWrites.isEmpty() && reachesAllTlbs) {
             for (int va = flush.first().index(); va <= flush.last().index(); va++) {
                 take("flush", core::flush, states.address(flush.mm().index(), va));
             }
@@ -108,7 +115,8 @@ public final class ContpteExplainer {
             kernelPtes.put(address, now);
         }
         pendingWrites.add(new Write(address, pteOrNull(written.was()), now));
-        if (pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < states.blockSize()) {
+        boolean isBlockIncomplete = pendingWrites.get(0).isOfFoldedBlock() && pendingWrites.size() < states.blockSize();
+        if (isBlockIncomplete) {
             return true;
         }
         takeWrites(pendingWrites);
@@ -196,14 +204,15 @@ public final class ContpteExplainer {
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();
             // Only the core tracks whether a page was really written, so that is not compared.
-            Pte withoutGhost = new Pte(pte.page(), pte.prot(), pte.cont(), pte.dirty(), /* written= */ false);
-            if (!Objects.equals(withoutGhost, ptes.get(entry.getKey()))) {
+            Pte comparable = new Pte(pte.page(), pte.prot(), pte.cont(), pte.dirty(), /* written= */ false);
+            if (!Objects.equals(comparable, ptes.get(entry.getKey()))) {
                 return false;
             }
         }
         return core.ptes().size() == ptes.size();
     }
 
+    /** Takes a store in the core if the kernel's PTE is dirty, and the core's is still clean. */
     private void storeIfDirty(Address address, @Nullable Pte inKernel) {
         Pte inCore = core.ptes().get(address);
         if (inKernel != null && inKernel.dirty() && inCore != null && !inCore.dirty()) {

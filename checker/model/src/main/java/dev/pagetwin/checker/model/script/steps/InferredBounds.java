@@ -33,15 +33,15 @@ final class InferredBounds {
             .withOrder(Bounds.MAX_ORDER);
 
     private static final int MAX_DEVICES = 29;
-    
+
     /** The most PTEs in a contpte block. */
     private static final int MAX_CONT = 1024;
-    
+
     /** Bounds that serve only to read the id of any swap device. */
     private static final Bounds WITH_ALL_DEVICES =
-            new Bounds(1, 1, 1, MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
+            new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
 
-    /** The kernel paths that need large folios. */
+    /** The groups of operations (paths) that need large folios. */
     private static final Set<String> LARGE_PATHS = Set.of("large", "large-swap-in", "pmd", "collapse", "split");
 
     private final Map<String, Integer> sizes = new HashMap<>();
@@ -71,7 +71,7 @@ final class InferredBounds {
         inferred.roundUpAll();
         return inferred.sizes;
         }
-        
+
         private void includeMinimum() {
         for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
         raiseTo(name, 1);
@@ -79,14 +79,15 @@ final class InferredBounds {
         raiseTo("tags", 2);
         raiseTo("data", 2);
         }
-        
+
         /**
-         * Frames boot with the highest tag. If the steps stored that too, a stale tag would pass for the stored one.
+         * Adds a tag value that no step uses. Frames boot with the highest tag, and if a step stored that too, a stale
+         * tag would look like the stored one.
          */
         private void addSpareTag() {
         raiseTo("tags", Math.min(sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
         }
-        
+
         /** Takes over the settings that the other sizes depend on. */
         private void includeSettings(Map<String, Word> settings) throws CexException {
         includeSetting(settings, "cont", MAX_CONT);
@@ -98,7 +99,7 @@ final class InferredBounds {
         includeSetting(settings, "order", Bounds.MAX_ORDER);
         includeSetting(settings, "devices", MAX_DEVICES);
         }
-        
+
         /**
          * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
          */
@@ -134,8 +135,9 @@ final class InferredBounds {
             int value = givenNumber(step, arg);
             String size = boundOf(arg);
             switch (size) {
+                // No size limits this argument.
                 case "" -> {}
-                // Each object takes at least one granule.
+                // Each object of a tagged heap takes at least one granule.
                 case "objects" -> raiseTo("granules", value);
                 // The whole range must fit.
                 case "vas", "offsets" -> raiseTo(size, value + length);
@@ -153,9 +155,9 @@ final class InferredBounds {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
-                sizes.merge(boundOf(arg), folioPages(), Integer::sum);
+                increase(boundOf(arg), folioPages());
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                sizes.merge(boundOf(arg), length(step), Integer::sum);
+                increase(boundOf(arg), length(step));
             }
         }
     }
@@ -163,7 +165,7 @@ final class InferredBounds {
     /** To finish a call, the kernel may swap in or copy each page that is mapped. */
     private void leaveRoomToFinish(List<WrittenStep> steps) {
         int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
-        sizes.merge("pages", Math.min(addresses, steps.size() * folioPages()), Integer::sum);
+        increase("pages", Math.min(addresses, steps.size() * folioPages()));
     }
 
     /** The name of the size that limits an argument; empty if none does. */
@@ -212,6 +214,10 @@ final class InferredBounds {
 
     private int folioPages() {
         return 1 << sizes.getOrDefault("order", 0);
+    }
+
+    private void increase(String name, int amount) {
+        sizes.merge(name, amount, Integer::sum);
     }
 
     private void raiseTo(String name, int size) {
