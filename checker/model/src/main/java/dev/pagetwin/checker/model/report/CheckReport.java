@@ -242,7 +242,7 @@ public record CheckReport(
                 .toList();
     }
 
-    /** Those of the operations that any correct design must reach in these presets, whatever it chooses to do. */
+    /** Keeps the operations that any correct design must reach in these presets, whatever it chooses to do. */
     private static List<String> requiredOfDesign(List<String> operations, List<PresetRow> presets) {
         List<PresetRow> reliable = presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
         Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
