@@ -26,12 +26,19 @@ import java.util.Set;
  * <p>Each operation loops over its range. It first offers the next PTEs to a fast path (see {@link PteRuns}), which
  * returns how many it has handled. If that is 0, it takes a single step. {@code BulkTest} checks that both ways reach
  * the same state. Nothing is allocated here except saved tags.
+ *
+ * <p>Results are {@link ResultCode}s. Steps are named as the specification names them, such as {@code fork.copy-pte}. A
+ * <em>run</em> is a sequence of consecutive PTEs that a fast path can handle alike. To <em>zap</em> a PTE is to clear
+ * it and release its page or swap slot.
  */
 public final class Bulk {
     /** The single steps, for whatever the fast paths do not handle. */
     private final KernelPaths steps;
 
+    /** The kernel's state. */
     private final Core k;
+
+    // The fast paths.
     private final MapRuns mapRuns;
     private final ChangeRuns changeRuns;
     private final ZapRuns zapRuns;
@@ -169,6 +176,10 @@ public final class Bulk {
     /**
      * {@code mremap}, then {@code mremap.clear} until the destination and truncated tail are empty, then
      * {@code mremap.move-pte} until all PTEs have moved. Shrinking in place uses {@code zap} instead.
+     *
+     * @param len the old length, in pages
+     * @param size the new length, in pages
+     * @param to the new address
      */
     public long mremap(int mm, @VpnNo int va, int len, int size, @VpnNo int to) {
         long result = steps.mremap.mremap(mm, va, len, size, to);
@@ -180,12 +191,11 @@ public final class Bulk {
             return finishZapping(mm);
         }
         boolean batching = canBatch();
-        // The call has no next PTE to move until the destination and the truncated tail are empty.
-        if (batching && k.calls.next(mm) == Ids.NO_VPN) {
+        if (batching && isClearingForMove(mm)) {
             zapDestinationAndTail(mm, va, len, size, to);
             steps.mremap.startIfClear(mm);
         }
-        while (result == ResultCode.OK && k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN) {
+        while (result == ResultCode.OK && isClearingForMove(mm)) {
             result = steps.mremap.clear(mm);
         }
         @VpnNo int last = Ids.vpn(va + Math.min(len, size) - 1);
@@ -199,6 +209,11 @@ public final class Bulk {
             }
         }
         return result;
+    }
+
+    /** Whether an mremap is still emptying its destination and truncated tail, and so has no next PTE to move. */
+    private boolean isClearingForMove(int mm) {
+        return k.calls.is(mm, CallKind.MOVING) && k.calls.next(mm) == Ids.NO_VPN;
     }
 
     /** Zaps mremap's destination and truncated tail, in address order. */
@@ -244,15 +259,21 @@ public final class Bulk {
     /** Populates the pages after {@code va} while their VMA flags match. Returns their number. */
     private int populateFollowing(int mm, @VpnNo int va, @PfnNo int page, int max, int value) {
         int done = 0;
-        int handled = 1;
-        while (handled > 0 && done < max && k.mms.vma(mm, Ids.vpn(va + 1 + done)) == k.mms.vma(mm, va)) {
-            handled = mapRuns.populate(mm, Ids.vpn(va + 1 + done), max - done, Ids.pfn(page + 1 + done), value);
+        while (done < max) {
+            @VpnNo int nextVa = Ids.vpn(va + 1 + done);
+            if (k.mms.vma(mm, nextVa) != k.mms.vma(mm, va)) {
+                break;
+            }
+            int handled = mapRuns.populate(mm, nextVa, max - done, Ids.pfn(page + 1 + done), value);
+            if (handled == 0) {
+                break;
+            }
             done += handled;
         }
         return done;
     }
 
-    /** {@code stg} on each granule of each page of the range. */
+    /** {@code stg} (store a memory tag) on each granule of each page of the range. */
     public long setTags(int mm, @VpnNo int va, int len, TagPattern pattern) {
         if (va + len > k.geometry.vas()) {
             return ResultCode.rejected(Rejection.OUT_OF_RANGE);
@@ -262,8 +283,10 @@ public final class Bulk {
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
             long result = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
-            for (int granule = 1; granule < granules && result == ResultCode.OK && !batching; granule++) {
-                result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
+            if (!batching) {
+                for (int granule = 1; granule < granules && result == ResultCode.OK; granule++) {
+                    result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
+                }
             }
             if (result != ResultCode.OK) {
                 return result;
@@ -318,8 +341,14 @@ public final class Bulk {
 
     /** Offers the PTEs from {@code va} to the fast path. Returns how many it has swapped out. */
     private int swapOutRun(int mm, @VpnNo int va, int max) {
-        @SlotNo int slot = canBatch() ? nextSlot() : Ids.NO_SLOT;
-        int handled = slot == Ids.NO_SLOT ? 0 : swapOutRuns.swapOutRun(mm, va, max, slot);
+        if (!canBatch()) {
+            return 0;
+        }
+        @SlotNo int slot = nextSlot();
+        if (slot == Ids.NO_SLOT) {
+            return 0;
+        }
+        int handled = swapOutRuns.swapOutRun(mm, va, max, slot);
         cursor += handled;
         return handled;
     }
@@ -327,7 +356,8 @@ public final class Bulk {
     /** Swaps out one page: by its fast path if possible, otherwise by the steps that {@link #swapOut} lists. */
     private void swapOutPage(int mm, @VpnNo int va, @PfnNo int pfn) {
         @SlotNo int slot = nextSlot();
-        if (slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm) && swapOutRuns.swapOut(mm, va, slot)) {
+        boolean canTryFastPath = slot != Ids.NO_SLOT && canBatch() && swapOutRuns.permitsReclaim(mm);
+        if (canTryFastPath && swapOutRuns.swapOut(mm, va, slot)) {
             return;
         }
         long isolated = k.frames.inSwapCache(pfn) ? steps.reclaim.isolate(pfn) : steps.reclaim.addToSwap(pfn, slot);
@@ -337,17 +367,26 @@ public final class Bulk {
         boolean canDrop = steps.reclaim.unmap(mm, va, /* dupFails= */ false, FailNth.NEVER) == ResultCode.OK
                 && k.frames.mapcount(pfn) == 0;
         if (canDrop && k.frames.dirty(pfn)) {
-            canDrop = steps.reclaim.writeback(pfn, FailNth.NEVER) == ResultCode.OK && !k.frames.isFree(pfn);
-            if (canDrop && k.frames.writeback(pfn)) {
-                steps.reclaim.endWriteback(pfn);
-                canDrop = steps.reclaim.isolate(pfn) == ResultCode.OK;
-            }
+            canDrop = tryWriteBack(pfn);
         }
         if (canDrop) {
             steps.reclaim.drop(pfn, /* busy= */ false);
         } else {
             steps.reclaim.putback(pfn);
         }
+    }
+
+    /** Writes an isolated page to swap, and waits for the write. Returns whether the page can now be dropped. */
+    private boolean tryWriteBack(@PfnNo int pfn) {
+        if (steps.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || k.frames.isFree(pfn)) {
+            return false;
+        }
+        if (!k.frames.writeback(pfn)) {
+            return true;
+        }
+        // An asynchronous device has unlocked the page, so it must be isolated again.
+        steps.reclaim.endWriteback(pfn);
+        return steps.reclaim.isolate(pfn) == ResultCode.OK;
     }
 
     /** Advances the cursor to a free slot and returns it, or {@link Ids#NO_SLOT} if none is left. */
@@ -406,6 +445,7 @@ public final class Bulk {
         }
         long result = steps.swapIn.lookup(mm, va);
         if (result == ResultCode.OK && k.calls.page(mm) == Ids.NO_PFN) {
+            // The lookup found no page in the swap cache.
             result = steps.swapIn.read(mm, nextFrame(), /* bypass= */ false);
         }
         if (result == ResultCode.OK) {
@@ -417,10 +457,20 @@ public final class Bulk {
         return result;
     }
 
-    /** Offers the swap entries from {@code va} to the fast path. Returns how many it has swapped in. */
+    /**
+     * Offers the swap entries from {@code va} to the fast path. Returns how many it has swapped in.
+     *
+     * @param fault true for a page fault, false for swapoff
+     */
     private int swapInRun(int mm, @VpnNo int va, int max, boolean fault) {
-        @PfnNo int frame = canBatch() ? nextFrame() : Ids.NO_PFN;
-        int handled = frame == Ids.NO_PFN ? 0 : swapInRuns.swapInRun(mm, va, max, frame, fault);
+        if (!canBatch()) {
+            return 0;
+        }
+        @PfnNo int frame = nextFrame();
+        if (frame == Ids.NO_PFN) {
+            return 0;
+        }
+        int handled = swapInRuns.swapInRun(mm, va, max, frame, fault);
         if (handled != 0) {
             cursor = swapInRuns.lastFrame();
         }
@@ -478,6 +528,7 @@ public final class Bulk {
         while (at != Ids.NO_VPN) {
             @SlotNo int slot = k.swap.slot(k.mms.pte(mm, at));
             boolean isOnDevice = k.geometry.swapDeviceOf(slot) == device;
+            // An entry of another device is skipped.
             int handled = isOnDevice ? swapInRun(mm, at, last - at + 1, /* fault= */ false) : 1;
             if (handled == 0) {
                 unusePte(mm, at, slot);

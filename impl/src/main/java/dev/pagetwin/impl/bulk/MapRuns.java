@@ -30,7 +30,7 @@ final class MapRuns extends PteRuns {
     int fork(int mm, int child, @VpnNo int va, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(child, va);
-        int count = k.mms.copied(mm, va, limitToBlock(to, limitToBlock(from, max)));
+        int count = k.mms.countCopiedByFork(mm, va, limitToBlock(to, limitToBlock(from, max)));
         long firstPte = ptes[from];
         if (PteCodec.isSwap(firstPte)) {
             return forkSwapped(mm, child, va, count);

@@ -18,7 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The fast paths for swap-in, by a fault or by swapoff. {@link #swapInRun} handles a run of swap entries, as
- * {@link PteRuns} describes, and {@link #swapIn} one entry with all hooks.
+ * {@link PteRuns} describes, and skips the arch hooks that the design guarantees to have no effect. {@link #swapIn}
+ * handles one entry and calls all hooks.
  *
  * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a run, so they
  * are read once. An answer of {@link UntaggedSlots} stays valid too, since a run saves no tags.
@@ -68,14 +69,18 @@ final class SwapInRuns extends PteRuns {
             if (swappedIn > 0) {
                 frame = Ids.pfn(frame + swappedIn - 1);
                 i += countBatched(FastLoop.SWAP_IN, swappedIn);
-            } else if (swapInOne(mm, Ids.vpn(va + i), at + i, PteCodec.withPfn(template, frame), needsTagInit, toSlotCache)) {
-                i++;
             } else {
-                break;
+                long pte = PteCodec.withPfn(template, frame);
+                if (!swapInOne(mm, Ids.vpn(va + i), at + i, pte, needsTagInit, toSlotCache)) {
+                    break;
+                }
+                i++;
             }
         }
+        // The loop has written the raw arrays. Bring the counters and the PFN bounds up to date.
         swap.countFreed(PteCodec.swapType(firstEntry), i, toSlotCache);
-        tables.widenPfnBounds(mm, firstFrame, Math.min(frame + 1, frameWords.length) - firstFrame);
+        int framesExamined = Math.min(frame + 1, frameWords.length) - firstFrame;
+        tables.widenPfnBounds(mm, firstFrame, framesExamined);
         tables.changedAll(at, firstEntry, template, i);
         return i;
     }
@@ -83,7 +88,10 @@ final class SwapInRuns extends PteRuns {
     /** Runs the fast loop from the cursor {@link #frame}, if the design allows it. Returns the number of pages. */
     private int swapInUntagged(int at, int count, long firstEntry, long template, boolean toSlotCache) {
         int max = Math.min(count, frameWords.length - frame);
-        return untagged == null ? 0 : swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untagged, toSlotCache);
+        if (untagged == null) {
+            return 0;
+        }
+        return swapInUntagged(ptes, at, max, firstEntry, template, frameWords, frame, swap, untagged, toSlotCache);
     }
 
     /**
@@ -115,6 +123,7 @@ final class SwapInRuns extends PteRuns {
             }
             @SlotNo int slot = swap.slot(pte);
             if (!swap.isSole(slot)) {
+                // The slot is shared or in the swap cache.
                 return i;
             }
             if (slot < untaggedStart || slot >= untaggedEnd) {
@@ -122,6 +131,7 @@ final class SwapInRuns extends PteRuns {
                 untaggedEnd = slot + design.untaggedSlots(slot);
             }
             if (untaggedEnd == slot) {
+                // This slot may have saved tags, so it needs the hooks.
                 return i;
             }
             frameWords[frame + i] = FrameWord.mapped(PteCodec.swapExclusive(pte), /* dirty= */ true, swap.data(slot));

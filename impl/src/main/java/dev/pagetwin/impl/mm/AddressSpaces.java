@@ -13,6 +13,9 @@ import java.util.Objects;
 /**
  * All address spaces ({@code mm_struct}): their VMAs, page tables and pins.
  *
+ * <p>An address space is identified by a number, {@code mm}, and a virtual page in it by another, {@code va}. A
+ * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address.
+ *
  * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
  * is shared. These arrays, like those of the PTEs and pins, are indexed by {@code mm * vas + va}.
  *
@@ -28,12 +31,18 @@ public final class AddressSpaces {
     /** A bit of {@link #pinFlags}: see {@link #pinPlaced}. */
     private static final int PIN_PLACED = 1 << 1;
 
+    /** The number of address spaces. */
     private final int mms;
+
+    /** The number of virtual pages in each address space. */
     private final int vas;
+
+    /** 1 for each address space that exists, otherwise 0. */
     private final byte[] alive;
+
     private final PageTables tables;
 
-    /** The raw PTEs, sufficient to determine their kind. */
+    /** The array inside {@link #tables}, for reads that need no young and dirty bits from a whole contpte block. */
     private final long[] ptes;
 
     /** The {@link VmaFlags} of each virtual page. */
@@ -45,6 +54,7 @@ public final class AddressSpaces {
     /** The page that was pinned at each virtual page. It stays pinned if the address is unmapped. */
     private final SparseIntArray pins;
 
+    /** {@link #PIN_WRITE} and {@link #PIN_PLACED} for each pin. */
     private final SparseIntArray pinFlags;
 
     /** The number of {@code VM_MTE} pages per address space. */
@@ -53,6 +63,7 @@ public final class AddressSpaces {
     /** log2 of the pages per PMD; 0 if there are no PMD mappings. */
     private final int pmdOrder;
 
+    /** The number of bytes that each address space has in {@link #pmdBitmap}. */
     private final int bitmapBytesPerMm;
 
     /** One bit for each PMD-sized range of each address space, set if it holds a PMD mapping or migration entry. */
@@ -73,7 +84,7 @@ public final class AddressSpaces {
         pinFlags = new SparseIntArray(mms * vas, 0);
         mtePages = new int[mms];
         pmdOrder = geometry.order();
-        bitmapBytesPerMm = pmdOrder == 0 ? 0 : ((vas >> pmdOrder) + 7) / 8;
+        bitmapBytesPerMm = pmdOrder == 0 ? 0 : ((vas >> pmdOrder) + Byte.SIZE - 1) / Byte.SIZE;
         pmdBitmap = new byte[mms * bitmapBytesPerMm];
     }
 
@@ -140,7 +151,7 @@ public final class AddressSpaces {
      *
      * @throws IndexOutOfBoundsException if the range reaches outside the address space
      */
-    public int copied(int mm, @VpnNo int va, int max) {
+    public int countCopiedByFork(int mm, @VpnNo int va, int max) {
         int n = 0;
         while (n < max && VmaFlags.copied(vma(mm, Ids.vpn(va + n)))) {
             n += vmaRunLength(mm, Ids.vpn(va + n), max - n);
@@ -175,9 +186,13 @@ public final class AddressSpaces {
     /** Removes the VMAs from a range of pages. */
     public void removeVmas(int mm, int first, int count) {
         int at = mm * vas + first;
-        for (int i = 0, n; i < count; i += n) {
-            n = vmaRunLength(mm, Ids.vpn(first + i), count - i);
-            mtePages[mm] -= VmaFlags.mte(vmas[at + i]) ? n : 0;
+        int done = 0;
+        while (done < count) {
+            int runLength = vmaRunLength(mm, Ids.vpn(first + done), count - done);
+            if (VmaFlags.mte(vmas[at + done])) {
+                mtePages[mm] -= runLength;
+            }
+            done += runLength;
         }
         if (count > 0) {
             Arrays.fill(vmas, at, at + count, VmaFlags.NONE);
@@ -203,14 +218,18 @@ public final class AddressSpaces {
         if (offsets.length() > 0) {
             offsets.copy(mm * vas, child * vas, vas);
         }
-        for (int va = 0, n; va < vas; va += n) {
-            n = vmaRunLength(child, Ids.vpn(va), vas - va);
+        int va = 0;
+        while (va < vas) {
+            int runLength = vmaRunLength(child, Ids.vpn(va), vas - va);
             byte flags = vma(child, Ids.vpn(va));
             if (VmaFlags.dontCopy(flags)) {
-                removeVmas(child, va, n);
+                removeVmas(child, va, runLength);
             } else if (VmaFlags.locked(flags)) {
-                Arrays.fill(vmas, child * vas + va, child * vas + va + n, VmaFlags.locked(flags, false));
+                int at = child * vas + va;
+                byte unlocked = VmaFlags.locked(flags, false);
+                Arrays.fill(vmas, at, at + runLength, unlocked);
             }
+            va += runLength;
         }
     }
 
@@ -243,8 +262,8 @@ public final class AddressSpaces {
     }
 
     /**
-     * {@code ptep_clear_flush}. Only its result has the flags that hardware has set since the PTE was read. Not for a
-     * PMD mapping.
+     * {@code ptep_clear_flush}: clears the PTE and returns its last value. Hardware may have set the young or dirty bit
+     * since an earlier read, so callers must take those bits from this result. Not for a PMD mapping.
      */
     public long clearPte(int mm, @VpnNo int va) {
         return tables.getAndClear(mm, va);
@@ -253,7 +272,8 @@ public final class AddressSpaces {
     /** {@code ptep_set_access_flags} or its PMD equivalent: upgrades access to the same page. */
     public void setAccessFlags(int mm, @VpnNo int va, long pte) {
         if (isPmdMapped(mm, va)) {
-            setPmd(mm, pmdStart(va), PteCodec.advance(pte, pmdStart(va) - va));
+            long pteOfFirstPage = PteCodec.advance(pte, pmdStart(va) - va);
+            setPmd(mm, pmdStart(va), pteOfFirstPage);
         } else {
             tables.setAccessFlags(mm, va, pte);
         }
@@ -342,7 +362,10 @@ public final class AddressSpaces {
     public void setPmdMapped(int mm, int va, boolean value) {
         int at = bitmapIndex(mm, va >> pmdOrder);
         int bit = bitmapMask(va >> pmdOrder);
-        pmdCount += (value ? 1 : 0) - ((pmdBitmap[at] & bit) != 0 ? 1 : 0);
+        boolean wasSet = (pmdBitmap[at] & bit) != 0;
+        if (value != wasSet) {
+            pmdCount += value ? 1 : -1;
+        }
         pmdBitmap[at] = (byte) (value ? pmdBitmap[at] | bit : pmdBitmap[at] & ~bit);
     }
 
@@ -356,6 +379,7 @@ public final class AddressSpaces {
         return countPmdsOf(head, /* withMigrationEntries= */ true);
     }
 
+    /** Counts the PMDs that refer to a folio. Skips the address spaces whose PFN bounds exclude the folio. */
     private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
         int n = 0;
         for (int mm = 0; mm < mms && pmdCount > 0; mm++) {
@@ -364,7 +388,9 @@ public final class AddressSpaces {
                 for (int bits = pmdBitmap[mm * bitmapBytesPerMm + i] & 0xff; bits != 0; bits &= bits - 1) {
                     int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
                     int va = range << pmdOrder;
-                    n += refersTo(ptes[mm * vas + va], head, withMigrationEntries) ? 1 : 0;
+                    if (refersTo(ptes[mm * vas + va], head, withMigrationEntries)) {
+                        n++;
+                    }
                 }
             }
         }
@@ -395,11 +421,15 @@ public final class AddressSpaces {
         return Ids.vpn(va >> pmdOrder << pmdOrder);
     }
 
-    /** The first PTE from first to last that is not none, or {@link Ids#NO_VPN}. */
+    /** The address of the first non-empty PTE from {@code first} to {@code last}, or {@link Ids#NO_VPN}. */
     public @VpnNo int firstPopulated(int mm, int first, int last) {
         return firstOfKinds(mm, first, last, PteCounts.ALL);
     }
 
+    /**
+     * The address of the first PTE in the range whose kind is in the {@link PteCounts} mask {@code kinds}, or
+     * {@link Ids#NO_VPN}.
+     */
     private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
         int base = mm * vas;
         int at = tables.firstOfKinds(base + first, base + last, kinds);
@@ -515,8 +545,10 @@ public final class AddressSpaces {
                 return "mm " + mm + ": counts " + mtePages[mm] + " VM_MTE pages, has " + countMtePages(mm);
             }
         }
-        return pmdCount == countBits(0, pmdBitmap.length)
-                ? tables.miscounted()
-                : "page tables: count " + pmdCount + " PMD mappings, have " + countBits(0, pmdBitmap.length);
+        int markedRanges = countBits(0, pmdBitmap.length);
+        if (pmdCount != markedRanges) {
+            return "page tables: count " + pmdCount + " PMD mappings, have " + markedRanges;
+        }
+        return tables.miscounted();
     }
 }

@@ -16,13 +16,22 @@ import dev.pagetwin.spec.id.ZapReason;
  * "transitions" starts or advances one kind of call, and shows which fields that kind uses. A method under "queries"
  * reads a field under the name that it has for that kind. Unused fields are 0, so that equal calls give equal
  * snapshots.
+ *
+ * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
+ * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the following one, or {@link #end}
+ * after the last.
+ *
+ * <p>A <em>zap</em> clears the PTEs of a range, for munmap, exit or {@code MADV_DONTNEED}. To <em>reserve</em> a tag
+ * storage block is to empty it of data, so that it can hold the memory tags of a page.
  */
 public final class Calls {
     /** The maximum number of attempts to reserve a tag storage block. */
     public static final int MAX_TRIES = 3;
 
-    // The values of the field "flag" in an mprotect. See clearing() and sawUntagged().
+    /** The value of {@link #flag} in an mprotect that is clearing the tags of its next page. */
     private static final byte CLEARING = 1;
+
+    /** The value of {@link #flag} in an mprotect that has found its next page untagged. */
     private static final byte SAW_UNTAGGED = 2;
 
     private static final CallKind[] KINDS = CallKind.values();
@@ -31,6 +40,7 @@ public final class Calls {
     private static final @SlotNo int UNUSED_SLOT = Ids.slot(0);
     private static final @VpnNo int UNUSED_VPN = Ids.vpn(0);
 
+    /** The ordinal of the call's {@link CallKind}. */
     private final byte[] kind;
 
     /** The next PTE, the start of the range, or the address of the fault. */
@@ -54,6 +64,7 @@ public final class Calls {
     /** The page on which the call holds a reference. */
     private final @PfnNo int[] page;
 
+    /** The swap slot of a swap-in. */
     private final @SlotNo int[] slot;
 
     /** The destination of an mremap. */
@@ -65,7 +76,7 @@ public final class Calls {
     /** The new length of an mremap. */
     private final int[] size;
 
-    /** The number of forks in progress, usually 0. */
+    /** The number of forks in progress. It is usually 0, which lets {@link #beingForked} skip its search. */
     private int forks;
 
     public Calls(Geometry geometry) {
@@ -132,7 +143,7 @@ public final class Calls {
         to[mm] = destination;
         size[mm] = newSize;
         last[mm] = next;
-        flag[mm] = (byte) (back ? 1 : 0);
+        flag[mm] = toFlag(back);
     }
 
     /** Records a COW or unshare fault that has yet to map its copy. It holds a reference on both pages. */
@@ -140,12 +151,12 @@ public final class Calls {
         begin(mm, CallKind.COPYING, at);
         from[mm] = original;
         page[mm] = copy;
-        flag[mm] = (byte) (unshare ? 1 : 0);
+        flag[mm] = toFlag(unshare);
     }
 
     /** Records a {@code PTRACE_POKEMTETAGS} and the page it holds. */
     public void poke(int mm, @PfnNo int held) {
-        begin(mm, CallKind.POKING, Ids.vpn(0));
+        begin(mm, CallKind.POKING, UNUSED_VPN);
         page[mm] = held;
     }
 
@@ -154,7 +165,7 @@ public final class Calls {
         begin(mm, CallKind.RESERVING, at);
         page[mm] = held;
         from[mm] = block;
-        flag[mm] = (byte) (allocating ? 1 : 0);
+        flag[mm] = toFlag(allocating);
     }
 
     /** Advances a tag storage reservation to a block, with the attempts that have failed there. */
@@ -163,37 +174,12 @@ public final class Calls {
         len[mm] = tries;
     }
 
-    /** Whether a tag storage reservation is for a new folio, which is not mapped yet. */
-    public boolean allocating(int mm) {
-        return is(mm, CallKind.RESERVING) && flag[mm] != 0;
-    }
-
-    /** The first PFN of the tag storage block being reserved. */
-    public @PfnNo int block(int mm) {
-        return from[mm];
-    }
-
-    /** The number of failed attempts to reserve the tag storage block. */
-    public int tries(int mm) {
-        return len[mm];
-    }
-
-    /** Whether any address space is reserving tag storage. */
-    public boolean anyReserving() {
-        for (int mm = 0; mm < kind.length; mm++) {
-            if (is(mm, CallKind.RESERVING)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
     /** Records a swap-in: the held page or {@link Ids#NO_PFN}, and whether it bypassed the swap cache. */
     public void swapIn(int mm, @VpnNo int at, @SlotNo int swapSlot, @PfnNo int held, boolean bypass) {
         begin(mm, CallKind.SWAPPING_IN, at);
         slot[mm] = swapSlot;
         page[mm] = held;
-        flag[mm] = (byte) (bypass ? 1 : 0);
+        flag[mm] = toFlag(bypass);
     }
 
     /** Records a swap-in that has freed its slot and has yet to map the held page. */
@@ -208,12 +194,17 @@ public final class Calls {
         begin(mm, CallKind.COLLAPSING, first);
         last[mm] = lastVa;
         page[mm] = folio;
-        flag[mm] = (byte) (copied ? 1 : 0);
+        flag[mm] = toFlag(copied);
     }
 
     /** Replaces the call in progress with one of this kind, whose other fields are all 0. */
     private void begin(int mm, CallKind callKind, @VpnNo int at) {
-        forks += (callKind == CallKind.FORKING ? 1 : 0) - (is(mm, CallKind.FORKING) ? 1 : 0);
+        if (is(mm, CallKind.FORKING)) {
+            forks--;
+        }
+        if (callKind == CallKind.FORKING) {
+            forks++;
+        }
         kind[mm] = (byte) callKind.ordinal();
         va[mm] = at;
         last[mm] = UNUSED_VPN;
@@ -226,6 +217,10 @@ public final class Calls {
         to[mm] = UNUSED_VPN;
         len[mm] = 0;
         size[mm] = 0;
+    }
+
+    private static byte toFlag(boolean value) {
+        return (byte) (value ? 1 : 0);
     }
 
     // ---- queries
@@ -321,6 +316,31 @@ public final class Calls {
         return slot[mm];
     }
 
+    /** Whether a tag storage reservation is for a new folio, which is not mapped yet. */
+    public boolean allocating(int mm) {
+        return is(mm, CallKind.RESERVING) && flag[mm] != 0;
+    }
+
+    /** The first PFN of the tag storage block being reserved. */
+    public @PfnNo int block(int mm) {
+        return from[mm];
+    }
+
+    /** The number of failed attempts to reserve the tag storage block. */
+    public int tries(int mm) {
+        return len[mm];
+    }
+
+    /** Whether any address space is reserving tag storage. */
+    public boolean anyReserving() {
+        for (int mm = 0; mm < kind.length; mm++) {
+            if (is(mm, CallKind.RESERVING)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     // ---- locks held by calls in progress
 
     /** Whether the address space is a child that fork has not finished. */
@@ -351,7 +371,8 @@ public final class Calls {
     /** Whether a call in progress holds the page table lock of this PTE. */
     public boolean pteLocked(int mm, @VpnNo int at) {
         boolean collapsing = is(mm, CallKind.COLLAPSING) && at >= va[mm] && at <= last[mm];
-        return collapsing || ((clearing(mm) || sawUntagged(mm)) && va[mm] == at);
+        boolean initialisingTags = (clearing(mm) || sawUntagged(mm)) && va[mm] == at;
+        return collapsing || initialisingTags;
     }
 
     // ---- representation invariant
@@ -366,7 +387,9 @@ public final class Calls {
         }
         boolean isMremap = is(mm, CallKind.MOVING);
         boolean usesLen = isMremap || is(mm, CallKind.RESERVING);
-        if (!isMremap && (last[mm] < 0 || to[mm] != 0 || (!usesLen && len[mm] != 0) || size[mm] != 0)) {
+        // Only an mremap may have NO_VPN, which is negative, in "last".
+        boolean hasMremapField = last[mm] < 0 || to[mm] != 0 || (!usesLen && len[mm] != 0) || size[mm] != 0;
+        if (!isMremap && hasMremapField) {
             return "the call has a field of an mremap";
         }
         return unusedFieldsAreZero(mm) ? "" : "the call has a field that its kind does not use";
@@ -376,11 +399,11 @@ public final class Calls {
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
         return isIndex(va[mm], geometry.vas())
-                && isIndex(last[mm] + 1, geometry.vas() + 1)
+                && isIndexOrNone(last[mm], geometry.vas())
                 && isIndex(child[mm], geometry.mms())
                 && (flag[mm] == 0 || flag[mm] == 1 || sawUntagged(mm))
                 && isIndex(from[mm], geometry.frames())
-                && isIndex(page[mm] + 1, geometry.frames() + 1)
+                && isIndexOrNone(page[mm], geometry.frames())
                 && isIndex(slot[mm], geometry.slots())
                 && isIndex(to[mm], geometry.vas())
                 && isIndex(len[mm], lenLimit)
@@ -394,12 +417,12 @@ public final class Calls {
             case ZAPPING -> noChild(mm) && noFlag(mm) && noPages(mm);
             case FORKING -> last[mm] == 0 && noReason(mm) && noFlag(mm) && noPages(mm);
             case PROTECTING, MOVING -> noReason(mm) && noChild(mm) && noPages(mm);
-            case COPYING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && page[mm] >= 0;
-            case COLLAPSING -> noReason(mm) && noChild(mm) && from[mm] == 0 && slot[mm] == 0 && page[mm] >= 0;
+            case COPYING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && holdsPage(mm);
+            case COLLAPSING -> noReason(mm) && noChild(mm) && from[mm] == 0 && slot[mm] == 0 && holdsPage(mm);
             case SWAPPING_IN -> last[mm] == 0 && noReason(mm) && noChild(mm) && from[mm] == 0;
             case INSTALLING ->
-                last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && from[mm] == 0 && page[mm] >= 0;
-            case RESERVING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && page[mm] >= 0;
+                last[mm] == 0 && noReason(mm) && noChild(mm) && noFlag(mm) && from[mm] == 0 && holdsPage(mm);
+            case RESERVING -> last[mm] == 0 && noReason(mm) && noChild(mm) && slot[mm] == 0 && holdsPage(mm);
             case POKING ->
                 last[mm] == 0
                         && noReason(mm)
@@ -407,13 +430,21 @@ public final class Calls {
                         && noFlag(mm)
                         && slot[mm] == 0
                         && from[mm] == 0
-                        && page[mm] >= 0
+                        && holdsPage(mm)
                         && va[mm] == 0;
         };
     }
 
     private static boolean isIndex(int value, int count) {
         return value >= 0 && value < count;
+    }
+
+    private static boolean isIndexOrNone(int value, int count) {
+        return value == -1 || isIndex(value, count);
+    }
+
+    private boolean holdsPage(int mm) {
+        return page[mm] >= 0;
     }
 
     private boolean noReason(int mm) {

@@ -22,7 +22,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       each write.
  * </ul>
  *
- * <p>The model has no TLB. A flush is only reported to the listener.
+ * <p>A <em>word</em> is a raw 64-bit PTE as it is stored, in the format of {@link PteCodec}. A PTE is addressed by the
+ * number of its address space, {@code mm}, and of its virtual page, {@code va}. An accessor whose name ends in
+ * {@code All} acts on {@code count} consecutive PTEs, like Linux's {@code *_ptes} functions.
+ *
+ * <p>The model has no TLB. A flush is only reported to the {@link HardwareListener}, through which the checker tests
+ * the architecture's rules. That is all that the {@code flushed} methods do.
  */
 public class PageTables {
     /** Flag for {@link #clearYoungDirtyAll}: clear the young bit. */
@@ -31,14 +36,18 @@ public class PageTables {
     /** Flag for {@link #clearYoungDirtyAll}: clear the dirty bit. */
     public static final int DIRTY = 1 << 1;
 
-    /** The number of PTEs that share one set of occupancy counters. */
+    /** The number of PTEs that share one set of counters in {@link PteCounts}. Unrelated to a contpte block. */
     public static final int BLOCK = 1 << PteCounts.BLOCK_SHIFT;
 
     /** The maximum number of PTEs, so that index arithmetic cannot overflow. */
     private static final int MAX_WORDS = 1 << 30;
 
+    /** The number of virtual pages in each address space. */
     private final int vas;
+
     private final long[] words;
+
+    /** How many PTEs of each kind each {@link #BLOCK} has, so that a scan can skip the empty ones. */
     private final PteCounts counts;
 
     /**
@@ -49,7 +58,10 @@ public class PageTables {
 
     private final int[] highestPfn;
 
-    private final int block;
+    /** {@code CONT_PTES}: the number of PTEs in a contpte block. */
+    private final int contPtes;
+
+    /** The CPU's features, such as whether it sets the young and dirty bits itself. */
     private Cpu cpu = Cpu.DEFAULT;
 
     /** See {@link #racedYoungWrites()}. */
@@ -73,12 +85,12 @@ public class PageTables {
         highestPfn = new int[geometry.mms()];
         Arrays.fill(lowestPfn, Integer.MAX_VALUE);
         Arrays.fill(highestPfn, -1);
-        block = geometry.cont();
+        contPtes = geometry.cont();
     }
 
-    /** {@code CONT_PTES}. */
+    /** {@code CONT_PTES}: the number of PTEs in a contpte block. */
     protected final int block() {
-        return block;
+        return contPtes;
     }
 
     public final Cpu cpu() {
@@ -99,7 +111,9 @@ public class PageTables {
         return listener;
     }
 
-    /** The raw PTEs, ordered by address space. Sufficient to determine their kind. */
+    /**
+     * The raw PTEs, ordered by address space. With contpte, a raw PTE may lack the young and dirty bits of its block.
+     */
     public final long[] words() {
         return words;
     }
@@ -179,7 +193,7 @@ public class PageTables {
         return oldValue;
     }
 
-    /** Like {@link #flushed(int, int, int)}, but leaves the other CPUs alone. */
+    /** Flushes the TLB of this CPU only, for {@code count} pages. */
     protected final void flushedLocally(int mm, int va, int count) {
         if (listener != null) {
             listener.flushedLocally(mm, Ids.vpn(va), Ids.vpn(va + count - 1));
@@ -215,6 +229,7 @@ public class PageTables {
         listener = value;
     }
 
+    /** Widens the address space's PFN bounds to include the page that the PTE refers to, if any. */
     private void widenPfnBounds(int mm, long word) {
         int pfn = pfnOf(word);
         if (pfn >= 0) {
@@ -314,7 +329,7 @@ public class PageTables {
         return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
 
-    /** Whether {@code flags} includes {@code flag}. */
+    /** Whether {@code flags} includes {@code flag}. A method of its own so that a seeded bug can override it. */
     protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
     }
@@ -408,25 +423,28 @@ public class PageTables {
      * {@code last + 1}.
      */
     final int firstOfKinds(int from, int last, int kinds) {
-        for (int at = counts.skipEmptyBlocks(from, last, kinds); at <= last; at = counts.skipEmptyBlocks(at, last, kinds)) {
+        int at = counts.skipEmptyBlocks(from, last, kinds);
+        while (at <= last) {
             int lastOfBlock = at | (BLOCK - 1);
             int end = Math.min(last, lastOfBlock);
             for (; at <= end; at++) {
-                if ((kinds & (1 << PteCounts.kind(words[at]))) != 0) {
+                int kindBit = 1 << PteCounts.kind(words[at]);
+                if ((kinds & kindBit) != 0) {
                     return at;
                 }
             }
+            at = counts.skipEmptyBlocks(at, last, kinds);
         }
         return last + 1;
     }
 
     /**
-     * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code was} to that of
-     * {@code now}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped PFNs
-     * to {@link #widenPfnBounds}.
+     * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code oldValue} to that of
+     * {@code newValue}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped
+     * PFNs to {@link #widenPfnBounds}.
      */
-    public final void changedAll(int at, long oldValue, long now, int count) {
-        counts.changeKind(at, PteCounts.kind(oldValue), PteCounts.kind(now), count);
+    public final void changedAll(int at, long oldValue, long newValue, int count) {
+        counts.changeKind(at, PteCounts.kind(oldValue), PteCounts.kind(newValue), count);
     }
 
     /** Widens the address space's PFN bounds to include {@code count} frames from {@code first}. */
@@ -448,7 +466,10 @@ public class PageTables {
         return at(mm, va);
     }
 
-    /** Rebuilds derived state after loading a snapshot. */
+    /**
+     * Rebuilds derived state after loading a snapshot. The PFN bounds are not saved, so they become as wide as
+     * possible.
+     */
     final void rebuildAfterLoad() {
         counts.recount(words);
         Arrays.fill(lowestPfn, 0);
@@ -459,8 +480,9 @@ public class PageTables {
     public final String miscounted() {
         for (int at = 0; at < words.length; at++) {
             int pfn = pfnOf(words[at]);
-            if (pfn >= 0 && (pfn < lowestPfn[at / vas] || pfn > highestPfn[at / vas])) {
-                return "mm " + at / vas + ": refers to pfn " + pfn + ", outside its PFN bounds";
+            int mm = at / vas;
+            if (pfn >= 0 && (pfn < lowestPfn[mm] || pfn > highestPfn[mm])) {
+                return "mm " + mm + ": refers to pfn " + pfn + ", outside its PFN bounds";
             }
         }
         return counts.malformed(words);

@@ -64,6 +64,7 @@ public final class PteCodec {
     /** The type of a migration entry that may be remapped writable. */
     public static final int MIGRATION_WRITE = 31;
 
+    // The fields of a present PTE, as in the first table above.
     private static final long VALID = 1;
     private static final long PAGE = 1L << 1;
     private static final long ATTR_MASK = 7L << 2;
@@ -99,6 +100,7 @@ public final class PteCodec {
             | PROT_NONE
             | FAULT_ON_ACCESS;
 
+    // The fields of swap and migration entries.
     private static final int TYPE_SHIFT = 3;
     private static final long TYPE_MASK = 31;
     private static final long SWAP_EXCLUSIVE = 1L << 2;
@@ -223,7 +225,8 @@ public final class PteCodec {
 
     /** A present PTE, made young and dirty where another is. Keeps {@code PTE_CONT}. */
     public static long withFlagsOf(long pte, long other) {
-        return (isDirty(other) ? mkDirty(pte) | (pte & CONT) : pte) | (other & AF);
+        long withDirty = isDirty(other) ? mkDirty(pte) | (pte & CONT) : pte;
+        return withDirty | (other & AF);
     }
 
     /** The PTE with its access flag copied from another PTE. */
@@ -318,12 +321,14 @@ public final class PteCodec {
 
     /** {@code pte} with the PFN of {@code other}. Both must be present. */
     public static long withPfnOf(long pte, long other) {
-        return withoutPfn(pte) | (other & PFN_MASK << PFN_SHIFT);
+        return withoutPfn(pte) | (other & (PFN_MASK << PFN_SHIFT));
     }
 
     /** Whether {@code pte} is a swap entry on the same swap device as {@code swap}. */
     public static boolean isSwapLike(long pte, long swap) {
-        return ((pte ^ swap) & (VALID | PROT_NONE | TYPE_MASK << TYPE_SHIFT)) == 0 && pte != NONE;
+        long presenceAndType = VALID | PROT_NONE | (TYPE_MASK << TYPE_SHIFT);
+        long differingBits = pte ^ swap;
+        return (differingBits & presenceAndType) == 0 && pte != NONE;
     }
 
     // ---- the zero page
@@ -452,8 +457,10 @@ public final class PteCodec {
         if ((pte & ~PRESENT_FIELDS) != 0) {
             return "a present PTE has invalid bits set";
         }
-        long reencoded = withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte)
-                | (prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0);
-        return (isCont(pte) ? withoutCont(pte) : pte) == reencoded ? "" : "a present PTE's bits contradict each other";
+        long faultOnAccess = prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0;
+        long reencoded =
+                withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte) | faultOnAccess;
+        long unfolded = isCont(pte) ? withoutCont(pte) : pte;
+        return unfolded == reencoded ? "" : "a present PTE's bits contradict each other";
     }
 }

@@ -55,6 +55,7 @@ public final class Frames {
     /** The array inside {@link #frames}. */
     private final long[] words;
 
+    /** For each head page, the number of pins on its folio. */
     private final SparseIntArray pincount;
 
     /** For the head page of a folio under migration, the head page of its destination. */
@@ -65,6 +66,7 @@ public final class Frames {
     /** Whether tag storage is reserved for each frame. Empty without dynamic tag storage. */
     private final byte[] reserved;
 
+    /** With dynamic tag storage, which frames store the tags of which data pages. Otherwise empty. */
     private final List<TagRegion> regions;
 
     /** Whether all tag storage is dedicated to tags; see {@link #carveOut}. */
@@ -110,13 +112,13 @@ public final class Frames {
     }
 
     /**
-     * {@code prep_compound_page}: forms a folio of order {@code value}, with one reference, from newly allocated
+     * {@code prep_compound_page}: forms a folio of this order, with one reference, from newly allocated
      * frames.
      */
-    public void prepCompound(@PfnNo int pfn, int value) {
-        frames.setOrder(pfn, value);
-        for (int i = 1; i < 1 << value; i++) {
-            frames.setOrder(pfn + i, value);
+    public void prepCompound(@PfnNo int pfn, int order) {
+        frames.setOrder(pfn, order);
+        for (int i = 1; i < (1 << order); i++) {
+            frames.setOrder(pfn + i, order);
             frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 0);
         }
     }
@@ -130,6 +132,7 @@ public final class Frames {
         for (int i = pages(pfn) - 1; i >= 0; i--) {
             frames.setOrder(pfn + i, order);
             if (i > 0 && i % size == 0) {
+                // This page becomes a head, and takes its share of the swap cache's references from the old head.
                 frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 1 + swapCacheRefs);
                 frames.add(pfn, FrameWords.REFCOUNT_SHIFT, -swapCacheRefs);
             }
@@ -145,6 +148,7 @@ public final class Frames {
 
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
+        // A folio is aligned to its size, so rounding down finds the head.
         return Ids.pfn(pfn & (-1 << frames.order(pfn)));
     }
 
@@ -251,12 +255,14 @@ public final class Frames {
     }
 
     /**
-     * Adds a reference and a mapping, and clears {@code PageAnonExclusive}. Returns false, changing nothing, for a
-     * large folio or a pinned exclusive page.
+     * Shares a page with the child of a fork: adds a reference and a mapping, and clears {@code PageAnonExclusive}.
+     * Returns false, changing nothing, for a large folio or a pinned exclusive page.
      */
     public boolean duplicate(@PfnNo int pfn) {
         long word = words[pfn];
-        if ((word & FrameWords.ORDER) != 0 || ((word & ANON_EXCLUSIVE) != 0 && pincount.get(pfn) > 0)) {
+        boolean isLarge = (word & FrameWords.ORDER) != 0;
+        boolean isExclusive = (word & ANON_EXCLUSIVE) != 0;
+        if (isLarge || (isExclusive && pincount.get(pfn) > 0)) {
             return false;
         }
         words[pfn] = word & ~(long) ANON_EXCLUSIVE;
@@ -428,6 +434,7 @@ public final class Frames {
         for (TagRegion region : regions) {
             int offset = frame - region.tagStart();
             if (offset >= 0 && offset < region.tagPages()) {
+                // One frame of tag storage holds the tags of ratio() consecutive pages.
                 int first = region.memStart() + offset * region.ratio();
                 for (int pfn = first; pfn < first + region.ratio() && region.holds(pfn); pfn++) {
                     corruptTags(Ids.pfn(pfn));

@@ -31,13 +31,19 @@ public final class TagMemory {
     private static final int TAG_VALUES = 16;
     private static final int TAG_MASK = TAG_VALUES - 1;
 
+    /** The number of granules in a page. A granule is the memory that one tag covers. */
     private final int granules;
+
+    /** The size of one page's tags when they are packed, two to a byte. */
     private final int tagBytes;
+
     private final int frames;
     private final boolean isFlat;
+
+    /** The packed tags of all frames in the flat form. Empty in the other form, which the remaining fields serve. */
     private final byte[] flat;
 
-    /** For each frame: the number of its slab object, or {@code ~tag}, which is negative, if the page is uniform. */
+    /** For each frame: the number of its slab object, or a negative {@link #uniformEntry} if the page is uniform. */
     private final int[] objectOrTag;
 
     /** The packed tags of a uniform page, for each tag value. */
@@ -61,17 +67,33 @@ public final class TagMemory {
         granules = geometry.granules();
         tagBytes = geometry.tagBytes();
         frames = geometry.frames();
+        // A slab object must be large enough for its link.
         isFlat = tagBytes < LINK_BYTES || (long) frames * tagBytes <= maxFlatBytes;
         flat = new byte[isFlat ? Math.multiplyExact(frames, tagBytes) : 0];
         objectOrTag = new int[isFlat ? 0 : frames];
-        Arrays.fill(objectOrTag, ~0);
+        Arrays.fill(objectOrTag, uniformEntry(0));
         uniformPages = new byte[isFlat ? 0 : TAG_VALUES][tagBytes];
         for (int tag = 0; tag < uniformPages.length; tag++) {
             for (int granule = 0; granule < granules; granule++) {
                 NibbleTags.set(uniformPages[tag], 0, granule, tag);
             }
         }
-        chunkShift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / tagBytes));
+        int objectsPerChunk = Integer.highestOneBit(Math.max(1, CHUNK_BYTES / tagBytes));
+        chunkShift = Integer.numberOfTrailingZeros(objectsPerChunk);
+    }
+
+    /** The entry in {@link #objectOrTag} of a uniform page with this tag: -1 for tag 0, down to -16 for tag 15. */
+    private static int uniformEntry(int tag) {
+        return ~tag;
+    }
+
+    private static boolean isUniformEntry(int entry) {
+        return entry < 0;
+    }
+
+    /** The tag of a {@link #uniformEntry}. */
+    private static int tagOf(int entry) {
+        return ~entry;
     }
 
     // ---- one granule
@@ -81,15 +103,16 @@ public final class TagMemory {
         if (isFlat) {
             return NibbleTags.get(flat, pfn * tagBytes, granule);
         }
-        int object = objectOrTag[pfn];
-        return object < 0 ? ~object : NibbleTags.get(chunk(object), offsetInChunk(object), granule);
+        int entry = objectOrTag[pfn];
+        return isUniformEntry(entry) ? tagOf(entry) : NibbleTags.get(chunk(entry), offsetInChunk(entry), granule);
     }
 
     void set(@PfnNo int pfn, int granule, int tag) {
         Objects.checkIndex(granule, granules);
         if (isFlat) {
             NibbleTags.set(flat, pfn * tagBytes, granule, tag);
-        } else if (objectOrTag[pfn] != ~(tag & TAG_MASK)) {
+        } else if (objectOrTag[pfn] != uniformEntry(tag & TAG_MASK)) {
+            // The page is not uniform with this tag already, so it needs a slab object.
             int object = initialisedObjectFor(pfn);
             NibbleTags.set(chunk(object), offsetInChunk(object), granule, tag);
             if (granule == granules - 1 && isUniform(chunk(object), offsetInChunk(object), tag & TAG_MASK)) {
@@ -105,11 +128,11 @@ public final class TagMemory {
             System.arraycopy(flat, pfn * tagBytes, packed, 0, tagBytes);
             return;
         }
-        int object = objectOrTag[pfn];
-        if (object < 0) {
-            System.arraycopy(uniformPages[~object], 0, packed, 0, tagBytes);
+        int entry = objectOrTag[pfn];
+        if (isUniformEntry(entry)) {
+            System.arraycopy(uniformPages[tagOf(entry)], 0, packed, 0, tagBytes);
         } else {
-            System.arraycopy(chunk(object), offsetInChunk(object), packed, 0, tagBytes);
+            System.arraycopy(chunk(entry), offsetInChunk(entry), packed, 0, tagBytes);
         }
     }
 
@@ -135,18 +158,19 @@ public final class TagMemory {
     void copy(@PfnNo int to, @PfnNo int from) {
         if (isFlat) {
             System.arraycopy(flat, from * tagBytes, flat, to * tagBytes, tagBytes);
-        } else if (objectOrTag[from] < 0) {
-            makeUniform(to, ~objectOrTag[from]);
+        } else if (isUniformEntry(objectOrTag[from])) {
+            makeUniform(to, tagOf(objectOrTag[from]));
         } else if (to != from) {
             int object = objectFor(to);
-            System.arraycopy(chunk(objectOrTag[from]), offsetInChunk(objectOrTag[from]), chunk(object), offsetInChunk(object), tagBytes);
+            int source = objectOrTag[from];
+            System.arraycopy(chunk(source), offsetInChunk(source), chunk(object), offsetInChunk(object), tagBytes);
         }
     }
 
     /** Sets all granules to one tag and frees the slab object. */
     private void makeUniform(@PfnNo int pfn, int tag) {
         int object = objectOrTag[pfn];
-        objectOrTag[pfn] = ~tag;
+        objectOrTag[pfn] = uniformEntry(tag);
         if (object >= 0) {
             setNextFree(object, firstFreeObject);
             firstFreeObject = object;
@@ -169,17 +193,17 @@ public final class TagMemory {
 
     /** The frame's slab object, allocated and filled with its tags if needed. */
     private int initialisedObjectFor(@PfnNo int pfn) {
-        int tag = ~objectOrTag[pfn];
+        int oldEntry = objectOrTag[pfn];
         int object = objectFor(pfn);
-        if (tag >= 0) {
-            System.arraycopy(uniformPages[tag], 0, chunk(object), offsetInChunk(object), tagBytes);
+        if (isUniformEntry(oldEntry)) {
+            System.arraycopy(uniformPages[tagOf(oldEntry)], 0, chunk(object), offsetInChunk(object), tagBytes);
         }
         return object;
     }
 
     /** The frame's slab object, allocated uninitialised if needed. */
     private int objectFor(@PfnNo int pfn) {
-        if (objectOrTag[pfn] < 0) {
+        if (isUniformEntry(objectOrTag[pfn])) {
             objectOrTag[pfn] = allocateObject();
         }
         return objectOrTag[pfn];
@@ -249,7 +273,7 @@ public final class TagMemory {
         return inUse + free == objectCount ? "" : "tag memory: leaked slab object";
     }
 
-    // ---- snapshots, in which the tags are dense
+    // ---- snapshots, which always hold the flat form
 
     void save(Snapshot.Writer out) {
         if (isFlat) {

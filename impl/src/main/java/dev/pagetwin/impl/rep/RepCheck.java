@@ -71,6 +71,8 @@ public final class RepCheck {
         Arrays.fill(pins, 0);
         Arrays.fill(swapEntries, 0);
         Arrays.fill(bypassClaims, 0);
+
+        // The first pass.
         checkFile();
         for (int mm = 0; mm < k.geometry.mms(); mm++) {
             checkCall(mm);
@@ -83,6 +85,8 @@ public final class RepCheck {
                 checkPin(mm, va);
             }
         }
+
+        // The second pass.
         for (int i = 0; i < k.geometry.frames(); i++) {
             checkFrame(Ids.pfn(i));
             checkMigration(Ids.pfn(i));
@@ -116,8 +120,14 @@ public final class RepCheck {
         }
     }
 
+    /** Whether a frame or slot number is below {@code count}, or is -1 for "none". */
+    private static boolean isIndexOrNone(int number, int count) {
+        return number >= -1 && number < count;
+    }
+
     // ---- the shmem file
 
+    /** Checks the shmem file, and counts its references to pages and swap slots. */
     private void checkFile() {
         throwIfAny(k.cache.malformed(k.geometry));
         for (int off = 0; off < k.geometry.offsets(); off++) {
@@ -158,6 +168,7 @@ public final class RepCheck {
                     countReference(page);
                 }
                 if (k.calls.bypass(mm)) {
+                    // The fault has claimed one slot for each page of the folio.
                     int firstSlot = k.calls.slot(mm) - (page - k.frames.head(page));
                     for (int i = 0; i < k.frames.pages(page); i++) {
                         bypassClaims[firstSlot + i]++;
@@ -177,13 +188,14 @@ public final class RepCheck {
     /** Checks a PTE and its VMA's file offset, and counts the mapping or swap entry. */
     private void checkPte(int mm, int va) {
         long pte = k.mms.pte(mm, Ids.vpn(va));
-        boolean empty = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va)));
+        byte vma = k.mms.vma(mm, Ids.vpn(va));
+        boolean isUnmapped = pte == PteCodec.NONE && !k.mms.isPmdMapped(mm, va) && !VmaFlags.mapped(vma);
         int off = k.mms.offset(mm, Ids.vpn(va));
         boolean hasOffset = off >= 0;
-        if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(k.mms.vma(mm, Ids.vpn(va)))) {
+        if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
         }
-        String problem = k.mms.alive(mm) || empty ? describeBadPte(pte) : "something is mapped in an mm that does not exist";
+        String problem = k.mms.alive(mm) || isUnmapped ? describeBadPte(pte) : "something is mapped in an mm that does not exist";
         if (!problem.isEmpty()) {
             throw new RepError("mm " + mm + ", va " + va + ": " + problem);
         }
@@ -199,9 +211,10 @@ public final class RepCheck {
         }
     }
 
+    /** Checks the pin at an address, if there is one, and counts it. */
     private void checkPin(int mm, int va) {
         @PfnNo int pfn = k.mms.pin(mm, Ids.vpn(va));
-        if (pfn < -1 || pfn >= k.geometry.frames() || (pfn != Ids.NO_PFN && !k.mms.alive(mm))) {
+        if (!isIndexOrNone(pfn, k.geometry.frames()) || (pfn != Ids.NO_PFN && !k.mms.alive(mm))) {
             throw new RepError("mm " + mm + ", va " + va + ": pin with an invalid PFN or mm");
         }
         if (pfn != Ids.NO_PFN) {
@@ -240,13 +253,15 @@ public final class RepCheck {
 
     // ---- frames
 
+    /** Compares a frame's counters with the counts of the first pass, and checks its flags. */
     private void checkFrame(@PfnNo int pfn) {
         @SlotNo int slot = k.frames.slot(pfn);
-        if (slot < -1 || slot >= k.geometry.slots()) {
+        if (!isIndexOrNone(slot, k.geometry.slots())) {
             throw new RepError("pfn " + pfn + ": is cached for a slot that does not exist");
         }
         @PfnNo int head = k.frames.head(pfn);
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        // Whoever holds the folio's lock also holds a reference.
         int expectedRefcount = references[head] + swapCacheRefs + (k.frames.locked(pfn) ? 1 : 0);
         if (k.frames.refcount(pfn) != expectedRefcount) {
             throw new RepError("pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + expectedRefcount);
@@ -265,6 +280,11 @@ public final class RepCheck {
             throw new RepError("pfn " + pfn
                     + (expectedRefcount == 0 ? ": has no references, but is not free and cleared" : ": is free, but referenced"));
         }
+        checkCacheFlags(pfn, slot);
+    }
+
+    /** Checks that the frame's flags fit its place in the swap cache or page cache. */
+    private void checkCacheFlags(@PfnNo int pfn, @SlotNo int slot) {
         if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(slot) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for slot " + slot + ", which does not point back");
         }
@@ -286,7 +306,7 @@ public final class RepCheck {
     /** Checks that a migration source and its destination are consistent. */
     private void checkMigration(@PfnNo int pfn) {
         @PfnNo int to = k.frames.migrationTo(pfn);
-        if (to < -1 || to >= k.geometry.frames()) {
+        if (!isIndexOrNone(to, k.geometry.frames())) {
             throw new RepError("pfn " + pfn + ": migrates to a frame that does not exist");
         }
         if (to != Ids.NO_PFN
@@ -323,6 +343,7 @@ public final class RepCheck {
                 && !(k.storage.isDynamic() && k.frames.reserved(pfn));
     }
 
+    /** Checks that the slot of a page in the swap cache points back to the page. */
     private void checkCached(@PfnNo int pfn) {
         if (k.frames.inSwapCache(pfn) && k.swap.cachedAt(k.frames.slot(pfn)) != pfn) {
             throw new RepError("pfn " + pfn + ": is cached for a slot that has another page, or none");
@@ -331,17 +352,19 @@ public final class RepCheck {
 
     // ---- slots
 
+    /** Compares a slot's swap count with the first pass, and checks its flags and its page in the swap cache. */
     private void checkSlot(@SlotNo int slot) {
         if (k.swap.count(slot) != Math.min(swapEntries[slot], SwapMap.MAX_COUNT)) {
             throw new RepError("slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries[slot]);
         }
         @PfnNo int cached = k.swap.cachedAt(slot);
-        if (cached < -1 || cached >= k.geometry.frames()) {
+        if (!isIndexOrNone(cached, k.geometry.frames())) {
             throw new RepError("slot " + slot + ": caches a frame that does not exist");
         }
         if (cached != Ids.NO_PFN && k.frames.slot(cached) != slot) {
             throw new RepError("slot " + slot + ": caches pfn " + cached + ", which does not point back");
         }
+        // SWAP_HAS_CACHE is held by a page in the swap cache, by a fault that bypasses it, or by the swap slot cache.
         int cacheOwners = (cached == Ids.NO_PFN ? 0 : 1) + bypassClaims[slot] + (k.swap.inSlotCache(slot) ? 1 : 0);
         if (cacheOwners > 1) {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
@@ -360,6 +383,7 @@ public final class RepCheck {
         }
     }
 
+    /** Whether the swap slot cache, which holds freed slots for a while, is enabled for the slot's device. */
     private boolean mayBeInSlotCache(@SlotNo int slot) {
         return k.tuning.slotCache()
                 && k.swap.deviceStateOf(slot) == SwapDeviceState.ON

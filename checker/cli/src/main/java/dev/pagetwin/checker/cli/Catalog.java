@@ -98,29 +98,32 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
     }
 
     static Catalog presets(List<Preset> presets) {
-        return of(
-                presets,
-                preset -> List.of(
-                        preset.name(),
-                        preset.theme(),
-                        Printer.bounds(preset.bounds()) + " "
-                                + Printer.profile(preset.bounds().profile()),
-                        "enabled: " + String.join(", ", preset.operations()),
-                        "disabled: " + (disabledOperations(preset).isEmpty() ? "none" : String.join(", ", disabledOperations(preset)))),
-                PresetJson::of);
+        return of(presets, Catalog::describePreset, PresetJson::of);
+    }
+
+    /** A preset, which is a named size of the model with a set of enabled operations, as a heading and paragraphs. */
+    private static List<String> describePreset(Preset preset) {
+        List<String> disabled = disabledOperations(preset);
+        return List.of(
+                preset.name(),
+                preset.theme(),
+                Printer.bounds(preset.bounds()) + " " + Printer.profile(preset.bounds().profile()),
+                "enabled: " + String.join(", ", preset.operations()),
+                "disabled: " + (disabled.isEmpty() ? "none" : String.join(", ", disabled)));
     }
 
     static Catalog bugs() {
-        return of(
-                SeededBugs.ALL,
-                bug -> List.of(
-                        bug.id(),
-                        bug.title(),
-                        "impact: " + bug.harm(),
-                        "breaks " + bug.property() + ", in " + bug.preset() + ", "
-                                + (bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps") + "; "
-                                + bug.origin()),
-                BugJson::of);
+        return of(SeededBugs.ALL, Catalog::describeBug, BugJson::of);
+    }
+
+    /** A seeded bug, which is a deliberate mistake that the checker must catch, as a heading and paragraphs. */
+    private static List<String> describeBug(SeededBug bug) {
+        String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
+        return List.of(
+                bug.id(),
+                bug.title(),
+                "impact: " + bug.harm(),
+                "breaks " + bug.property() + ", in " + bug.preset() + ", " + counterexample + "; " + bug.origin());
     }
 
     static Catalog invariants() {

@@ -49,12 +49,15 @@ public class ContpteTables extends PageTables {
 
     /** The address of the first PTE in the block of {@code va}. */
     protected final int first(int va) {
-        return va & -block;
+        return va & ~(block - 1);
     }
 
     // ---- fold and unfold
 
-    /** {@code contpte_try_fold}: folds the block if the PTE that was just written is its last, and completes it. */
+    /**
+     * {@code contpte_try_fold}: folds the block if the PTE that was just written is its last, and the whole block now
+     * qualifies.
+     */
     protected void tryFold(int mm, int va, long pte) {
         if (isLastOfBlock(va)
                 && isLastFrame(pte)
@@ -82,6 +85,7 @@ public class ContpteTables extends PageTables {
     /** Whether the folio mapped by the block's last PTE covers the whole block. */
     protected boolean isOneFolio(int mm, int va, long pte) {
         @PfnNo int head = frames.head(PteCodec.pfn(pte));
+        // The address at which the folio's first page would be mapped.
         int headVa = va - (PteCodec.pfn(pte) - head);
         return headVa <= first(va);
     }
@@ -96,11 +100,14 @@ public class ContpteTables extends PageTables {
         return true;
     }
 
+    /** Whether two PTEs are equal apart from young, dirty and {@code PTE_CONT}. */
     protected boolean matches(long word, long expected) {
         return PteCodec.common(word) == PteCodec.common(expected);
     }
 
-    /** {@code contpte_try_unfold}, before a PTE is written. */
+    /**
+     * {@code contpte_try_unfold}: unfolds the block of {@code va} if it is folded, before one of its PTEs is written.
+     */
     protected void tryUnfold(int mm, int va) {
         if (PteCodec.isCont(word(mm, va))) {
             convert(mm, va, word(mm, va), /* cont= */ false);
@@ -115,8 +122,8 @@ public class ContpteTables extends PageTables {
      */
     protected void convert(int mm, int va, long pte, boolean cont) {
         int first = first(va);
-        long start = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
-        long word = cont ? PteCodec.withCont(start) : start;
+        long pteOfFirstPage = PteCodec.advance(PteCodec.withoutCont(pte), first - va);
+        long word = cont ? PteCodec.withCont(pteOfFirstPage) : pteOfFirstPage;
         long gathered = clearBlock(mm, first, word);
         flushBlock(mm, first);
         for (int i = 0; i < block; i++) {
@@ -195,6 +202,7 @@ public class ContpteTables extends PageTables {
         return pte;
     }
 
+    /** Whether a neighbouring PTE is still folded, and has the page and attributes that the reader expects. */
     protected boolean isOfSameBlock(long neighbour, long expected) {
         return PteCodec.isCont(neighbour) && PteCodec.common(neighbour) == PteCodec.common(expected);
     }
@@ -244,11 +252,11 @@ public class ContpteTables extends PageTables {
     protected boolean grants(int mm, int va, long pte) {
         for (int i = first(va); i < first(va) + block; i++) {
             long word = word(mm, i);
-            boolean same = PteCodec.prot(word) == PteCodec.prot(pte)
-                    && PteCodec.permits(word) == PteCodec.permits(pte)
-                    && (PteCodec.isDirty(word) || !PteCodec.isDirty(pte))
-                    && (PteCodec.isYoung(word) || !PteCodec.isYoung(pte));
-            if (!same) {
+            boolean hasSameAccess =
+                    PteCodec.prot(word) == PteCodec.prot(pte) && PteCodec.permits(word) == PteCodec.permits(pte);
+            boolean lacksDirty = PteCodec.isDirty(pte) && !PteCodec.isDirty(word);
+            boolean lacksYoung = PteCodec.isYoung(pte) && !PteCodec.isYoung(word);
+            if (!hasSameAccess || lacksDirty || lacksYoung) {
                 return false;
             }
         }
@@ -300,9 +308,11 @@ public class ContpteTables extends PageTables {
             throw new RepError("set_ptes over a populated PTE, count " + count + " from va " + va);
         }
         long word = PteCodec.withoutCont(pte);
+        // Folding needs the address and the PFN to have the same offset in a block.
         boolean alignedAlike = ((va - PteCodec.pfn(pte)) & (block - 1)) == 0;
         boolean folds = block > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
+        // The folded part is the range, shrunk to block boundaries at both ends. It may be empty.
         int foldedStart = folds ? Math.min(first(va + block - 1), end) : end;
         int foldedEnd = Math.max(foldedStart, first(end));
         long firstFolded = PteCodec.withCont(PteCodec.advance(word, foldedStart - va));
@@ -317,12 +327,12 @@ public class ContpteTables extends PageTables {
         return super.getAndClearAll(mm, va, count);
     }
 
-    /** The unfolding before a range is cleared. */
+    /** Unfolds the partly covered blocks of a range that is about to be cleared. */
     protected void unfoldToClear(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
 
-    /** The unfolding before a range is write-protected. */
+    /** Unfolds the partly covered blocks of a range that is about to be write-protected. */
     protected void unfoldToProtect(int mm, int va, int count) {
         unfoldEnds(mm, va, count);
     }
@@ -400,19 +410,23 @@ public class ContpteTables extends PageTables {
      */
     protected final void checkingYoung(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
+        // The range, widened to whole folded blocks. Reads words() directly, so as to give a racing CPU no turn.
         int from = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
         int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + block : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
         boolean mayBeYoung = isRacing() || hasYoungWord(mm, from, to);
-        int youngWrites = racedYoungWrites();
+        int youngWritesBefore = racedYoungWrites();
         boolean answer = clearYoung.getAsBoolean();
         // Hardware may have made a PTE young just before it was aged.
-        mustBeYoung |= racedYoungWrites() > youngWrites && !hasYoungWord(mm, from, to);
-        if (answer ? !mayBeYoung : mustBeYoung) {
+        boolean clearedRacingYoung = racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, from, to);
+        boolean isWrongYes = answer && !mayBeYoung;
+        boolean isWrongNo = !answer && (mustBeYoung || clearedRacingYoung);
+        if (isWrongYes || isWrongNo) {
             throw new WrongYoungBit(answer);
         }
     }
 
+    /** Whether a raw PTE from {@code from} up to {@code to}, exclusive, is young. */
     private boolean hasYoungWord(int mm, int from, int to) {
         return Arrays.stream(words(), at(mm, from), at(mm, to)).anyMatch(PteCodec::isYoung);
     }

@@ -15,13 +15,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
- * Dynamic tag storage. The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a
+ * Dynamic tag storage: the kernel lends the memory in which hardware keeps MTE tags to the page allocator while no tags
+ * are in it. A {@link TagRegion} pairs a range of data pages with the frames that store their tags.
+ *
+ * <p>The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a
  * fixed range of data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by
  * its first PFN.
  *
  * <p>The <em>users</em> of a block are the pages that have reserved it for their tags. A block is <em>claimed</em>
  * while a page fault is reserving it. The tags of a page without storage are <em>parked</em>: saved in a map by PFN,
  * until the page gets storage or is freed.
+ *
+ * <p>A new folio gets its blocks from {@link #tryReserve} if they are available at once. Otherwise a later fault calls
+ * {@link #claim}, migrates the data out of each block, and ends with {@link #finish} or {@link #abort}.
  *
  * <p>On a machine without tag storage regions, {@link #isDynamic} is false and every page has storage.
  *
@@ -42,15 +48,18 @@ public class TagStorage {
     /** The kernel's page frames. */
     protected final Frames frames;
 
+    /** When blocks are set aside for tags: on demand, while any {@code VM_MTE} VMA exists, or always. */
     private final Claim policy;
+
+    /** The size of one page's packed tags. */
     private final int tagBytes;
 
-    /** The block arithmetic of each region. */
+    /** For each region, the calculator of which blocks hold the tags of which pages. */
     private final BlockRange[] ranges;
 
     private final TagRegion[] regions;
 
-    /** The region of each data frame. Empty without dynamic tag storage. */
+    /** The index in {@link #regions} of each data frame, or {@link #NO_REGION}. Empty without dynamic tag storage. */
     private final int[] regionOf;
 
     /** The block that each frame of tag storage lies in; {@link Ids#NO_PFN} for other frames. */
@@ -82,15 +91,15 @@ public class TagStorage {
         tagBytes = geometry.tagBytes();
         regions = geometry.regions().toArray(new TagRegion[0]);
         ranges = geometry.regions().stream().map(range).toArray(BlockRange[]::new);
-        int n = regions.length == 0 ? 0 : geometry.frames();
-        regionOf = new int[n];
-        blockOfFrame = new @PfnNo int[n];
-        users = new int[n];
-        claimed = new byte[n];
+        int frameCount = regions.length == 0 ? 0 : geometry.frames();
+        regionOf = new int[frameCount];
+        blockOfFrame = new @PfnNo int[frameCount];
+        users = new int[frameCount];
+        claimed = new byte[frameCount];
         if (policy == Claim.ALWAYS) {
             frames.carveOut();
         }
-        for (int i = 0; i < n; i++) {
+        for (int i = 0; i < frameCount; i++) {
             regionOf[i] = NO_REGION;
             blockOfFrame[i] = Ids.NO_PFN;
         }
@@ -100,7 +109,9 @@ public class TagStorage {
                 regionOf[region.memStart() + i] = regionIndex;
             }
             for (int i = 0; i < region.tagPages(); i++) {
-                blockOfFrame[region.tagStart() + i] = Ids.pfn(region.tagStart() + i - i % region.block());
+                int frame = region.tagStart() + i;
+                int offsetInBlock = i % region.block();
+                blockOfFrame[frame] = Ids.pfn(frame - offsetInBlock);
             }
         }
     }
@@ -179,7 +190,11 @@ public class TagStorage {
 
     /** A callback for each tag storage block of a page range. */
     protected interface Visitor {
-        /** Returns false to stop. */
+        /**
+         * Returns false to stop.
+         *
+         * @param addedUsers the number of pages of the range whose tags lie in this block
+         */
         boolean visit(@PfnNo int block, int addedUsers);
     }
 
@@ -193,19 +208,21 @@ public class TagStorage {
                 return false;
             }
             // The part of the range that lies in this region.
-            int n = Math.min(pfn + pages, regions[regionIndex].memStart() + regions[regionIndex].memPages()) - at;
+            int regionEnd = regions[regionIndex].memStart() + regions[regionIndex].memPages();
+            int pagesInRegion = Math.min(pfn + pages, regionEnd) - at;
             BlockRange range = ranges[regionIndex];
-            if (!range.fits(at, n)) {
+            if (!range.fits(at, pagesInRegion)) {
                 return false;
             }
             int first = range.first(at);
-            for (int block = first; block < first + range.count(at, n); block++) {
+            for (int block = first; block < first + range.count(at, pagesInRegion); block++) {
                 int start = range.start(block);
-                if (start >= users.length || !visitor.visit(Ids.pfn(start), range.users(at, n, block))) {
+                boolean isMissing = start >= users.length;
+                if (isMissing || !visitor.visit(Ids.pfn(start), range.users(at, pagesInRegion, block))) {
                     return false;
                 }
             }
-            at += n;
+            at += pagesInRegion;
         }
         return true;
     }
@@ -271,6 +288,7 @@ public class TagStorage {
      * {@link Ids#NO_PFN} after the last.
      */
     public @PfnNo int nextBlock(@PfnNo int pfn, @PfnNo int after) {
+        // These are arrays so that the lambda can assign to them.
         int[] found = {Ids.NO_PFN};
         boolean[] passed = {after == Ids.NO_PFN};
         visit(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> {
@@ -324,19 +342,26 @@ public class TagStorage {
         }
     }
 
-    /** Called before any frame is allocated. */
+    /**
+     * Called before any frame is allocated. Does nothing here. {@link HookedTagStorage} asks the design to give back
+     * the frame's block.
+     */
     public void beforeAllocation(@PfnNo int frame) {}
 
-    /** Asks for each block that holds no tags, and describes those that stay taken. The reference keeps none. */
+    /**
+     * Asks a design to give back each block that holds no tags, and reports those that it keeps. Does nothing here,
+     * since this class releases a block with its last user.
+     */
     public void reclaimIdleBlocks(Consumer<String> report) {}
 
-    /** {@code dcache_inval_poc} of a block. */
+    /** {@code dcache_inval_poc}: discards a block's cached data, which could otherwise overwrite the new tags. */
     protected void invalidateData(@PfnNo int block) {
         if (listener != null) {
             listener.dataCleaned(block);
         }
     }
 
+    /** Flags the pages as having tag storage. */
     protected void setReserved(@PfnNo int head, int pages) {
         for (int i = 0; i < pages; i++) {
             frames.setReserved(Ids.pfn(head + i), true);
@@ -345,7 +370,10 @@ public class TagStorage {
 
     // ---- free
 
-    /** {@code free_tag_storage}, from {@code free_pages_prepare}: in any context, for any part of what was reserved. */
+    /**
+     * {@code free_tag_storage}: releases the tag storage of pages that are being freed. May run in atomic context, and
+     * for only a part of the folio that made the reservation.
+     */
     public void free(@PfnNo int head, int pages) {
         if (!isDynamic()) {
             return;
@@ -392,7 +420,7 @@ public class TagStorage {
         }
     }
 
-    /** {@code mte_invalidate_tags_poc} of a page. */
+    /** {@code mte_invalidate_tags_poc}: discards a page's cached tags, which could otherwise overwrite new data. */
     protected void invalidateTags(@PfnNo int pfn) {
         if (listener != null) {
             listener.tagsCleaned(pfn);
@@ -443,6 +471,7 @@ public class TagStorage {
         atomic = value;
     }
 
+    /** {@code might_sleep}: lets the checker report a sleep in atomic context. */
     protected final void mightSleep() {
         if (listener != null) {
             listener.mightSleep(atomic);
@@ -482,8 +511,9 @@ public class TagStorage {
         }
         byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
         parked.forEachKeyValue((pfn, packed) -> {
-            parkedBytes[pfn * (1 + tagBytes)] = 1;
-            System.arraycopy(packed, 0, parkedBytes, pfn * (1 + tagBytes) + 1, tagBytes);
+            int at = pfn * (1 + tagBytes);
+            parkedBytes[at] = 1;
+            System.arraycopy(packed, 0, parkedBytes, at + 1, tagBytes);
         });
         out.put(parkedBytes);
     }

@@ -26,6 +26,10 @@ import dev.pagetwin.spec.id.VpnNo;
  * no batch at its address.
  */
 public class Batch extends KernelPath {
+    /** A single PTE is no batch. */
+    private static final int MIN_BATCH = 2;
+
+    // The ordinary paths, which handle one PTE at a time.
     private final Fork fork;
     private final Mremap mremap;
     private final Mprotect mprotect;
@@ -54,7 +58,8 @@ public class Batch extends KernelPath {
             return 0;
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(first));
-        int limit = Math.min(head + k.frames.pages(head) - PteCodec.pfn(first), last + 1 - va);
+        int pagesLeftInFolio = head + k.frames.pages(head) - PteCodec.pfn(first);
+        int limit = Math.min(pagesLeftInFolio, last + 1 - va);
         int length = 0;
         while (length < limit && continuesBatch(mm, va, length, first, compareWriteBit)) {
             length++;
@@ -67,9 +72,13 @@ public class Batch extends KernelPath {
         @VpnNo int page = Ids.vpn(va + length);
         long pte = k.mms.rawPte(mm, page);
         long expected = PteCodec.advance(first, length);
-        return !k.mms.isPmdMapped(mm, page)
-                && (compareWriteBit ? matches(pte, expected) : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected)))
-                && k.mms.vma(mm, page) == k.mms.vma(mm, va);
+        if (k.mms.isPmdMapped(mm, page)) {
+            return false;
+        }
+        boolean isExpected = compareWriteBit
+                ? matches(pte, expected)
+                : matches(PteCodec.wrprotect(pte), PteCodec.wrprotect(expected));
+        return isExpected && k.mms.vma(mm, page) == k.mms.vma(mm, va);
     }
 
     /** Whether two PTEs match, ignoring young, dirty and {@code PTE_CONT}. */
@@ -94,12 +103,13 @@ public class Batch extends KernelPath {
         if (!k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
-        int limit = countEquallyDirty(mm, va, pte, batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false));
+        int fullLength = batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false);
+        int limit = countEquallyDirty(mm, va, pte, fullLength);
         int length = 0;
         while (length < limit && !k.mapping.staysExclusive(Ids.pfn(PteCodec.pfn(pte) + length))) {
             length++;
         }
-        if (length < 2) {
+        if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         long copy = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
@@ -139,7 +149,10 @@ public class Batch extends KernelPath {
         return false;
     }
 
-    /** {@code FPB_RESPECT_DIRTY}: the child's PTEs are all made from the first. */
+    /**
+     * Whether two PTEs have the same dirty bit ({@code FPB_RESPECT_DIRTY}). A batch of fork needs this, because all the
+     * child's PTEs are made from the first.
+     */
     protected boolean isAsDirty(long pte, long first) {
         return PteCodec.isDirty(pte) == PteCodec.isDirty(first);
     }
@@ -156,7 +169,7 @@ public class Batch extends KernelPath {
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ false);
-        if (length < 2) {
+        if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         long first = k.mms.pte(mm, va);
@@ -179,6 +192,7 @@ public class Batch extends KernelPath {
     public long move(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.MOVING);
         if (rejection == null && k.calls.next(mm) == Ids.NO_VPN) {
+            // The mremap is still emptying its destination.
             rejection = Rejection.NO_SUCH_CALL;
         }
         if (rejection != null) {
@@ -187,7 +201,7 @@ public class Batch extends KernelPath {
         @VpnNo int from = k.calls.next(mm);
         int pagesToMove = Math.min(k.calls.len(mm), k.calls.size(mm));
         int length = batchLength(mm, from, Ids.vpn(k.calls.va(mm) + pagesToMove - 1), /* compareWriteBit= */ true);
-        if (length < 2) {
+        if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         @VpnNo int to = Ids.vpn(k.calls.to(mm) + from - k.calls.va(mm));
@@ -220,10 +234,11 @@ public class Batch extends KernelPath {
         while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(target, readyPtes))) {
             readyPtes++;
         }
-        if (readyPtes < 2) {
+        if (readyPtes < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         long pte = k.mms.tables().modifyProtStart(mm, va, readyPtes);
+        // Some pages may become writable and others not, so the batch is installed in parts.
         for (int i = 0; i < readyPtes; ) {
             i += commitPtes(mm, Ids.vpn(va + i), PteCodec.advance(pte, i), vma, readyPtes - i);
         }
@@ -233,11 +248,10 @@ public class Batch extends KernelPath {
 
     /** {@code commit_anon_folio_batch}: installs the leading PTEs with equal write permission. Returns their number. */
     private int commitPtes(int mm, @VpnNo int va, long oldPte, byte vma, int limit) {
-        long pte = k.mapping.withStorageCheck(mprotect.changed(oldPte, vma));
+        long pte = withNewProtection(oldPte, vma);
         int length = 0;
         while (length < limit
-                && k.mapping.withStorageCheck(mprotect.changed(PteCodec.advance(oldPte, length), vma))
-                        == PteCodec.advance(pte, length)) {
+                && withNewProtection(PteCodec.advance(oldPte, length), vma) == PteCodec.advance(pte, length)) {
             k.mapping.syncTags(mm, Ids.vpn(va + length), PteCodec.advance(pte, length));
             length++;
         }
@@ -245,13 +259,18 @@ public class Batch extends KernelPath {
         return length;
     }
 
+    /** The PTE that mprotect installs in place of {@code oldPte}. It is inaccessible if its page lacks tag storage. */
+    private long withNewProtection(long oldPte, byte vma) {
+        return k.mapping.withStorageCheck(mprotect.changed(oldPte, vma));
+    }
+
     // ---- free and discard
 
     /** The size in pages of the large folio fully mapped from {@code va}, by PTEs or a PMD; otherwise 0. */
     public int wholeFolioPages(int mm, @VpnNo int va, boolean compareWriteBit) {
         if (k.mms.isPmdMapped(mm, va)) {
-            boolean first = k.mms.pmdStart(va) == va;
-            return first && PteCodec.isPresent(k.mms.pte(mm, va)) ? k.mms.pages(mm, va) : 0;
+            boolean isPmdStart = k.mms.pmdStart(va) == va;
+            return isPmdStart && PteCodec.isPresent(k.mms.pte(mm, va)) ? k.mms.pages(mm, va) : 0;
         }
         int length = batchLength(mm, va, k.mms.lastVa(), compareWriteBit);
         return length > 1 && length == k.frames.pages(PteCodec.pfn(k.mms.pte(mm, va))) ? length : 0;
@@ -296,15 +315,19 @@ public class Batch extends KernelPath {
     }
 
     /**
-     * {@code folio_unmap_pte_batch} and {@code unmap_huge_pmd_locked}, for a folio without {@code PG_swapbacked}.
+     * {@code folio_unmap_pte_batch} and {@code unmap_huge_pmd_locked}: reclaim unmaps a whole lazyfree folio without
+     * writing it to swap. Fails with EBUSY if the folio is dirty again or has an extra reference.
      *
      * @param busy whether there is a transient extra reference
      */
     public long discard(int mm, @VpnNo int va, boolean busy) {
         Rejection rejection = lazyFree.canDiscard(mm, va);
-        int length = rejection == null ? wholeFolioPages(mm, va, /* compareWriteBit= */ true) : 0;
+        if (rejection != null) {
+            return ResultCode.rejected(rejection);
+        }
+        int length = wholeFolioPages(mm, va, /* compareWriteBit= */ true);
         if (length == 0) {
-            return ResultCode.rejected(rejection == null ? Rejection.NOT_LARGE : rejection);
+            return ResultCode.rejected(Rejection.NOT_LARGE);
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         int dirtyPtes = 0;

@@ -35,8 +35,8 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
-        boolean first = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
-        return first ? null : Rejection.NOT_PMD_MAPPED;
+        boolean isPmdStart = k.mms.isPmdMapped(mm, va) && k.mms.pmdStart(va) == va;
+        return isPmdStart ? null : Rejection.NOT_PMD_MAPPED;
     }
 
     private int pmdPages() {
@@ -57,13 +57,14 @@ public class Pmd extends KernelPath implements PmdMappings {
         k.mapping.syncTags(mm, va, pte);
     }
 
+    /** {@code folio_add_anon_rmap_pmd}: adds 1 to the mapcount of each page. */
     private void addRmap(@PfnNo int pfn, int pages) {
         for (int i = 0; i < pages; i++) {
             k.frames.addRmap(Ids.pfn(pfn + i));
         }
     }
 
-    /** {@code folio_remove_rmap_pmd}. */
+    /** {@code folio_remove_rmap_pmd}: subtracts 1 from the mapcount of each page. */
     private void removeRmap(@PfnNo int pfn, int pages) {
         for (int i = 0; i < pages; i++) {
             k.frames.removeRmap(Ids.pfn(pfn + i));
@@ -92,17 +93,19 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (pfn == Ids.NO_PFN) {
             return ResultCode.failed(Errno.ENOMEM);
         }
-        k.pages.alloc(pfn, order, /* zero= */ true, VmaFlags.mte(k.mms.vma(mm, va)), /* zeroTags= */ false);
+        boolean tagged = VmaFlags.mte(k.mms.vma(mm, va));
+        k.pages.alloc(pfn, order, /* zero= */ true, tagged, /* zeroTags= */ false);
         setExclusive(pfn, pmdPages(), true);
         addRmap(pfn, pmdPages());
-        setPmd(mm, va, pmdPages(), PteCodec.present(pfn, Prot.RW, VmaFlags.mte(k.mms.vma(mm, va)), /* dirty= */ true));
+        setPmd(mm, va, pmdPages(), PteCodec.present(pfn, Prot.RW, tagged, /* dirty= */ true));
         return ResultCode.OK;
     }
 
     // ---- split
 
     /**
-     * An explicit {@code __split_huge_pmd}.
+     * {@code __split_huge_pmd} as a step of its own: replaces the PMD with one PTE for each page. The folio stays
+     * whole.
      *
      * @param freeze whether to install migration entries, in preparation for a folio split
      */
@@ -111,6 +114,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // A pinned page must stay exclusive, so it cannot get a migration entry.
         if (freeze && !k.mapping.staysExclusive(PteCodec.pfn(k.mms.pte(mm, va)))) {
             installMigrationEntry(mm, va);
         }
@@ -161,6 +165,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         splitAtVmaBoundary(mm, last);
     }
 
+    /** Splits the PMD around {@code va} if its pages no longer all have the same VMA flags. */
     private void splitAtVmaBoundary(int mm, @VpnNo int va) {
         if (k.mms.isPmdMapped(mm, va) && k.mms.vmaRunLength(mm, k.mms.pmdStart(va), pmdPages()) < pmdPages()) {
             splitPmd(mm, va);
@@ -229,6 +234,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         int pages = k.mms.pages(mm, va);
         if (PteCodec.isPresent(pte)) {
             if (k.mapping.staysExclusive(PteCodec.pfn(pte))) {
+                // A pinned THP cannot be shared. Fork goes on with its PTEs instead.
                 splitPmd(mm, va);
                 return false;
             }
@@ -269,7 +275,10 @@ public class Pmd extends KernelPath implements PmdMappings {
         return k.frames.lock(PteCodec.pfn(pte)) == FolioLock.MIGRATION ? null : Rejection.NOT_ISOLATED;
     }
 
-    /** {@code set_pmd_migration_entry}; {@code arch_unmap_one} is not called. */
+    /**
+     * {@code set_pmd_migration_entry}: replaces the PMD with a migration entry, or fails with EBUSY if the folio is
+     * pinned. Unlike the path for a PTE, it does not call {@code arch_unmap_one}.
+     */
     public long unmap(int mm, @VpnNo int va) {
         Rejection rejection = requireIsolated(mm, va);
         if (rejection != null) {
@@ -302,7 +311,10 @@ public class Pmd extends KernelPath implements PmdMappings {
         return exclusive ? PteCodec.MIGRATION_READ_EXCLUSIVE : PteCodec.MIGRATION_READ;
     }
 
-    /** {@code remove_migration_pmd}; {@code arch_do_swap_page} is not called. */
+    /**
+     * {@code remove_migration_pmd}: replaces a PMD migration entry with a PMD mapping. Does not call
+     * {@code arch_do_swap_page}.
+     */
     public long remap(int mm, @VpnNo int va) {
         Rejection rejection = requirePmdStart(mm, va);
         if (rejection != null) {
@@ -404,6 +416,7 @@ public class Pmd extends KernelPath implements PmdMappings {
     /** Whether the PMD mapping is the only reference, apart from removable swap cache references. */
     protected boolean hasSingleOwner(@PfnNo int pfn) {
         boolean cached = k.frames.inSwapCache(pfn);
-        return k.frames.refcount(pfn) == 1 + (cached ? pmdPages() : 0) && (!cached || k.release.canFreeSwap(pfn));
+        int swapCacheReferences = cached ? pmdPages() : 0;
+        return k.frames.refcount(pfn) == 1 + swapCacheReferences && (!cached || k.release.canFreeSwap(pfn));
     }
 }

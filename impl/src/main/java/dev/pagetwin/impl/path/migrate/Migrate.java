@@ -60,7 +60,9 @@ public class Migrate extends KernelPath {
 
     /** How many references the page cache and the swap cache hold. */
     private int cacheReferences(@PfnNo int pfn) {
-        return (k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0) + (k.cache.holds(pfn) ? 1 : 0);
+        int swapCacheReferences = k.frames.inSwapCache(pfn) ? k.frames.pages(pfn) : 0;
+        int pageCacheReferences = k.cache.holds(pfn) ? 1 : 0;
+        return swapCacheReferences + pageCacheReferences;
     }
 
     // ---- isolation
@@ -127,11 +129,15 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Transfers the dirty bit of a removed PTE to its folio. */
     protected void keepDirty(long pte, @PfnNo int pfn) {
         k.release.keepDirty(pte, pfn);
     }
 
-    /** {@code page_try_share_anon_rmap}. Called last because it cannot be undone. */
+    /**
+     * {@code page_try_share_anon_rmap}. Clears {@code PageAnonExclusive}, or returns false if the page is pinned.
+     * Called last because it cannot be undone.
+     */
     protected boolean tryShare(@PfnNo int pfn) {
         return k.mapping.tryShare(pfn);
     }
@@ -151,7 +157,10 @@ public class Migrate extends KernelPath {
 
     // ---- copy
 
-    /** {@code folio_mc_copy} to a new folio, or to the destination that the page has. Can fail with ENOMEM. */
+    /**
+     * {@code folio_mc_copy}: copies the folio to the frames from {@code to}, which it allocates unless they are the
+     * destination already. Fails with ENOMEM if {@code to} is {@link Ids#NO_PFN}.
+     */
     public long copy(@PfnNo int page, @PfnNo int to) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = copyGuard(pfn, to);
@@ -169,7 +178,7 @@ public class Migrate extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code get_new_folio}: allocates and locks an empty destination. */
+    /** {@code get_new_folio}: allocates and locks a destination, and marks it <em>empty</em>: not yet copied to. */
     void allocDestination(@PfnNo int pfn, @PfnNo int to) {
         k.pages.alloc(to, k.frames.order(pfn), /* zero= */ false, needsTaggableDestination(pfn));
         k.frames.setLock(to, FolioLock.DESTINATION);
@@ -274,7 +283,8 @@ public class Migrate extends KernelPath {
 
     /** Whether the page has references other than page cache, swap cache and isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != 1 + cacheReferences(pfn);
+        int isolationReferences = 1;
+        return busy || k.frames.refcount(pfn) != isolationReferences + cacheReferences(pfn);
     }
 
     protected void moveDirty(@PfnNo int to, @PfnNo int from) {
@@ -369,8 +379,10 @@ public class Migrate extends KernelPath {
 
     /** The PTE to install: with the VMA's protection, and writable only if the migration entry was. */
     protected long remapped(long entry, @PfnNo int pfn, byte vma) {
-        Prot prot = VmaFlags.prot(vma).min(VmaFlags.shared(vma) ? Prot.RW : maxProt(entry));
-        return PteCodec.present(pfn, prot, needsTaggableDestination(pfn, vma), PteCodec.migrationDirty(entry));
+        // A shared mapping has no copy-on-write, so only its VMA limits it.
+        Prot limit = VmaFlags.shared(vma) ? Prot.RW : maxProt(entry);
+        Prot prot = VmaFlags.prot(vma).min(limit);
+        return PteCodec.present(pfn, prot, isRemappedAsTagged(pfn, vma), PteCodec.migrationDirty(entry));
     }
 
     /** The highest protection that the migration entry allows. */
@@ -379,17 +391,21 @@ public class Migrate extends KernelPath {
     }
 
     /** Whether the remapped PTE gets the tagged memory attribute. */
-    protected boolean needsTaggableDestination(@PfnNo int pfn, byte vma) {
+    protected boolean isRemappedAsTagged(@PfnNo int pfn, byte vma) {
         return VmaFlags.mte(vma);
     }
 
+    /** Whether the migration entry records that its page had {@code PageAnonExclusive}. */
     protected boolean exclusive(long entry) {
         return PteCodec.migrationExclusive(entry);
     }
 
     // ---- finish
 
-    /** {@code migrate_folio_done} and {@code migrate_folio_undo_src}: no migration entry is left. */
+    /**
+     * {@code migrate_folio_done} and {@code migrate_folio_undo_src}: unlocks the source and any destination. Rejected
+     * while a migration entry is left.
+     */
     public long finish(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = requireIsolated(pfn);

@@ -23,8 +23,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The kernel services that a design's arch hooks call ({@link ArchEnv}). Besides forwarding to the kernel's state, this
- * class does three things:
+ * The kernel services that a design's arch hooks call ({@link ArchEnv}). A <em>design</em> is the mechanism under test
+ * for keeping memory tags across swap, and its <em>hooks</em> are the methods by which core mm calls it. Besides
+ * forwarding to the kernel's state, this class does three things:
  *
  * <ul>
  *   <li>It tracks the buffers that the hooks allocate for saved tags, to find leaks and double frees, and makes
@@ -51,6 +52,7 @@ public final class TagAccess implements ArchEnv {
     /** The buffers that a snapshot counted, but that the design did not allocate again when it loaded that snapshot. */
     private int leakedBuffers;
 
+    /** Whether the design has ever asked for a tag buffer. */
     private boolean hasAllocated;
 
     /** Scratch space for the number of buffers in a snapshot. */
@@ -85,7 +87,7 @@ public final class TagAccess implements ArchEnv {
         injectedFailures = null;
     }
 
-    /** The number of allocations that the last save has tried. */
+    /** The number of allocations that were tried since the last {@link #beginAllocations}. */
     public int allocations() {
         return allocations;
     }
@@ -158,7 +160,11 @@ public final class TagAccess implements ArchEnv {
     @Override
     public boolean tryTagLock(@PfnNo int pfn) {
         staleFlags.end();
-        return hasTagStorage(pfn) ? frames.tryTagLock(pfn) : !storage.isParked(pfn);
+        if (hasTagStorage(pfn)) {
+            return frames.tryTagLock(pfn);
+        }
+        // Without storage the flag is not used: the caller may initialise the tags unless some are saved by PFN.
+        return !storage.isParked(pfn);
     }
 
     @Override
@@ -185,7 +191,7 @@ public final class TagAccess implements ArchEnv {
             case WRITEBACK -> frames.writeback(pfn);
             case SWAPBACKED -> !frames.lazyFree(pfn);
             case SWAPCACHE -> frames.inSwapCache(pfn);
-            case ANON -> !cache.holds(pfn) && !(frames.inSwapCache(pfn) && cache.holdsSlot(frames.slot(pfn)));
+            case ANON -> !belongsToShmem(pfn);
             case ANON_EXCLUSIVE -> frames.anonExclusive(pfn);
             case KSM -> frames.ksm(pfn);
             case MAPPED -> frames.folioMapcount(pfn) > 0;
@@ -193,6 +199,11 @@ public final class TagAccess implements ArchEnv {
             case MTE_TAGGED -> tagged(pfn);
             case MTE_LOCK -> tagged(pfn) || tagsLocked(pfn);
         };
+    }
+
+    /** Whether the page is in the shmem file's page cache, or in the swap cache for one of the file's slots. */
+    private boolean belongsToShmem(@PfnNo int pfn) {
+        return cache.holds(pfn) || (frames.inSwapCache(pfn) && cache.holdsSlot(frames.slot(pfn)));
     }
 
     @Override
@@ -222,21 +233,21 @@ public final class TagAccess implements ArchEnv {
         if (!allocTagBuffer()) {
             return null;
         }
-        byte[] storage = new byte[geometry.tagBytes()];
-        Arrays.fill(storage, STALE);
-        liveBuffers.add(storage);
-        return storage;
+        byte[] buffer = new byte[geometry.tagBytes()];
+        Arrays.fill(buffer, STALE);
+        liveBuffers.add(buffer);
+        return buffer;
     }
 
     /** @throws IllegalStateException if the buffer was never allocated, or is already freed */
     @Override
-    public void freeTagStorage(byte[] storage) {
-        if (!liveBuffers.remove(storage)) {
+    public void freeTagStorage(byte[] buffer) {
+        if (!liveBuffers.remove(buffer)) {
             throw new IllegalStateException("frees a tag buffer that is not allocated");
         }
         // Poison, so that a use after free reads wrong tags.
-        for (int i = 0; i < storage.length; i++) {
-            storage[i] = (byte) ~storage[i];
+        for (int i = 0; i < buffer.length; i++) {
+            buffer[i] = (byte) ~buffer[i];
         }
     }
 
@@ -245,10 +256,16 @@ public final class TagAccess implements ArchEnv {
      * lost if it is still allocated while no slot is in use and no folio is isolated.
      */
     public void leakedTags(Consumer<String> report) {
-        boolean lost = !liveBuffers.isEmpty() && (anyLost == null ? !anyNonPresent() : anyLost.test(liveBuffers));
-        if (lost || leakedBuffers > 0 && !anyNonPresent()) {
+        if (hasLostLiveBuffer() || (leakedBuffers > 0 && !anyNonPresent())) {
             report.accept("a tag buffer that was never freed");
         }
+    }
+
+    private boolean hasLostLiveBuffer() {
+        if (liveBuffers.isEmpty()) {
+            return false;
+        }
+        return anyLost == null ? !anyNonPresent() : anyLost.test(liveBuffers);
     }
 
     /** Sets the test of whether the design has lost any of the allocated buffers. */
@@ -276,7 +293,10 @@ public final class TagAccess implements ArchEnv {
         return false;
     }
 
-    /** Whether saved tags can have an owner: a slot is in use, or a folio is isolated. */
+    /**
+     * Whether a page may be swapped out or migrating, so that the design may still need saved tags: a slot is in use,
+     * or a folio is isolated.
+     */
     public boolean anyNonPresent() {
         for (int slot = 0; slot < geometry.slots(); slot++) {
             if (!swap.isFree(Ids.slot(slot))) {
@@ -306,7 +326,8 @@ public final class TagAccess implements ArchEnv {
         beginAllocations(FailNth.NEVER);
         design.load(in.rest());
         endAllocations();
-        leakedBuffers = Math.max(snapshotByte[0] - liveBuffers.size(), 0);
+        int buffersInSnapshot = snapshotByte[0];
+        leakedBuffers = Math.max(buffersInSnapshot - liveBuffers.size(), 0);
     }
 
     /** Whether the page has tag storage. If not, its tags are saved by PFN until it does. */

@@ -38,6 +38,7 @@ public class Reclaim extends KernelPath {
         return k.guards.isolated(pfn, FolioLock.RECLAIM);
     }
 
+    /** Isolates the folio: takes a reference and the folio lock. */
     private void lock(@PfnNo int pfn) {
         k.frames.get(pfn);
         k.frames.setLock(pfn, FolioLock.RECLAIM);
@@ -86,12 +87,12 @@ public class Reclaim extends KernelPath {
         return canAllocSlots(slot, k.frames.order(pfn));
     }
 
-    /** {@code folio_alloc_swap}. */
+    /** Requires that {@code folio_alloc_swap} could give a folio of this order the slots from {@code slot}. */
     protected @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
         return k.guards.canAllocSlots(slot, order);
     }
 
-    /** {@code isolate_lru_folios}: a page that is in the swap cache already. */
+    /** {@code isolate_lru_folios}: isolates a folio that is in the swap cache already. */
     public long isolate(@PfnNo int page) {
         @PfnNo int pfn = k.frames.head(page);
         Rejection rejection = k.guards.cachedAndIdle(pfn);
@@ -119,10 +120,10 @@ public class Reclaim extends KernelPath {
      * {@code try_to_unmap_one}: replaces a PTE with a swap entry. Fails with ENOMEM, or EBUSY if the page is pinned.
      *
      * @param dupFails whether {@code swap_duplicate} fails
-     * @param tagalloc the allocations that fail; only if tags are saved at unmap
+     * @param failingAllocations which allocations for saved tags are made to fail; only if tags are saved at unmap
      */
-    public long unmap(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
-        Rejection rejection = unmapGuard(mm, va, dupFails, tagalloc);
+    public long unmap(int mm, @VpnNo int va, boolean dupFails, FailNth failingAllocations) {
+        Rejection rejection = unmapGuard(mm, va, dupFails, failingAllocations);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -133,7 +134,7 @@ public class Reclaim extends KernelPath {
             return ResultCode.failed(Errno.ENOMEM);
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
-        Errno error = saveAndShare(mm, va, pte, pfn, slot, tagalloc);
+        Errno error = saveAndShare(mm, va, pte, pfn, slot, failingAllocations);
         if (error != null) {
             return ResultCode.failed(error);
         }
@@ -142,12 +143,12 @@ public class Reclaim extends KernelPath {
     }
 
     /**
-     * The fallible work after {@code swap_duplicate}, rolled back on error. Clears {@code PageAnonExclusive} last, so
-     * that this needs no rollback. Returns the errno, or null.
+     * Lets the arch hooks save the page's tags, and then clears {@code PageAnonExclusive}. If either fails, undoes the
+     * caller's {@code swap_duplicate} and returns the errno. Returns null on success.
      */
     protected @Nullable Errno saveAndShare(
-            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
-        if (!save(mm, va, pte, pfn, slot, tagalloc)) {
+            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
+        if (!save(mm, va, pte, pfn, slot, failingAllocations)) {
             undoSwapDuplicate(slot);
             return Errno.ENOMEM;
         }
@@ -161,19 +162,19 @@ public class Reclaim extends KernelPath {
     }
 
     /** Calls {@code arch_unmap_one}, with the given allocation failures. Returns false if saving the tags failed. */
-    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
-        k.tagAccess.beginAllocations(tagalloc);
+    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
+        k.tagAccess.beginAllocations(failingAllocations);
         boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
         k.tagAccess.endAllocations();
         return saved;
     }
 
-    /** {@code page_try_share_anon_rmap}. */
+    /** {@code page_try_share_anon_rmap}: clears {@code PageAnonExclusive}, or returns false if the page is pinned. */
     protected boolean tryShare(@PfnNo int pfn) {
         return k.mapping.tryShare(pfn);
     }
 
-    private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth tagalloc) {
+    private @Nullable Rejection unmapGuard(int mm, @VpnNo int va, boolean dupFails, FailNth failingAllocations) {
         Rejection rejection = k.guards.canUnmapPte(mm, va);
         if (rejection != null) {
             return rejection;
@@ -189,7 +190,7 @@ public class Reclaim extends KernelPath {
         }
         boolean savesTags = k.arch.savesAtUnmap() && k.storage.tagged(pfn) && k.arch.savesForPte(pte, pfn) && !dupFails;
         // An allocation failure can be injected only into a step that allocates.
-        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
+        return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     /** Requires a VMA without {@code VM_LOCKED}. */
@@ -215,6 +216,7 @@ public class Reclaim extends KernelPath {
         k.release.put(pfn);
     }
 
+    /** Transfers the dirty bit of a removed PTE to its folio. */
     protected void keepDirty(long pte, @PfnNo int pfn) {
         k.release.keepDirty(pte, pfn);
     }
@@ -225,11 +227,11 @@ public class Reclaim extends KernelPath {
      * {@code swap_writepage}: saves the tags and writes the data, or frees the swap cache if the swap count is 0. Fails
      * with ENOMEM if saving tags fails.
      *
-     * @param tagalloc the allocations that fail; only if tags are saved at writeback
+     * @param failingAllocations which allocations for saved tags are made to fail; only if tags are saved at writeback
      */
-    public long writeback(@PfnNo int page, FailNth tagalloc) {
+    public long writeback(@PfnNo int page, FailNth failingAllocations) {
         @PfnNo int pfn = k.frames.head(page);
-        Rejection rejection = writebackGuard(pfn, tagalloc);
+        Rejection rejection = writebackGuard(pfn, failingAllocations);
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
@@ -240,7 +242,7 @@ public class Reclaim extends KernelPath {
             return ResultCode.OK;
         }
         @SlotNo int slot = k.frames.slot(pfn);
-        k.tagAccess.beginAllocations(tagalloc);
+        k.tagAccess.beginAllocations(failingAllocations);
         boolean saved = prepareToSwap(pfn, slot);
         k.tagAccess.endAllocations();
         if (!saved) {
@@ -249,7 +251,7 @@ public class Reclaim extends KernelPath {
             k.release.unlock(pfn);
             return ResultCode.failed(Errno.ENOMEM);
         }
-        // folio_clear_dirty_for_io.
+        // As in folio_clear_dirty_for_io, the folio is clean from the start of the write.
         k.frames.setDirty(pfn, false);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             store(Ids.slot(slot + i), k.frames.data(Ids.pfn(pfn + i)));
@@ -261,7 +263,10 @@ public class Reclaim extends KernelPath {
         return ResultCode.OK;
     }
 
-    /** {@code arch_prepare_to_swap}. Runs before the check for zero-filled pages. */
+    /**
+     * {@code arch_prepare_to_swap}: lets the arch hooks save the tags, even of a page whose data is all zero. Returns
+     * false if that fails.
+     */
     protected boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
         return k.arch.prepareToSwapFolio(pfn, slot, k.frames.pages(pfn));
     }
@@ -271,7 +276,7 @@ public class Reclaim extends KernelPath {
         k.swap.setData(slot, data);
     }
 
-    private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth tagalloc) {
+    private @Nullable Rejection writebackGuard(@PfnNo int pfn, FailNth failingAllocations) {
         Rejection rejection = requireIsolated(pfn);
         if (rejection != null) {
             return rejection;
@@ -284,7 +289,7 @@ public class Reclaim extends KernelPath {
         }
         boolean savesTags = !k.arch.savesAtUnmap() && anyTagged(pfn) && !hasNoSwapEntries(pfn);
         // An allocation failure can be injected only into a step that allocates.
-        return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
+        return failingAllocations.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     private boolean anyTagged(@PfnNo int pfn) {

@@ -23,8 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
- *   <li>{@link #claim} takes one block after the other, once its data has migrated away. {@link #fail} is an attempt
- *       that fails.
+ *   <li>{@link #claim} takes one block after the other, once its data has migrated away. {@link #fail} is the step in
+ *       which such an attempt fails.
  *   <li>{@link #map} makes the PTE accessible.
  * </ol>
  *
@@ -149,7 +149,7 @@ public class Storage extends KernelPath {
         @PfnNo int pfn = k.calls.page(mm);
         @PfnNo int next = k.storage.nextBlock(pfn, block);
         if (next != Ids.NO_PFN) {
-            k.calls.reserveNext(mm, next, 0);
+            k.calls.reserveNext(mm, next, /* tries= */ 0);
             return ResultCode.OK;
         }
         k.storage.finish(pfn);
@@ -182,8 +182,10 @@ public class Storage extends KernelPath {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
         @PfnNo int pfn = k.calls.page(mm);
-        if (why == BUSY && shouldRetry(k.calls.tries(mm) + 1)) {
-            k.calls.reserveNext(mm, block, Math.min(k.calls.tries(mm) + 1, Calls.MAX_TRIES - 1));
+        int failedTries = k.calls.tries(mm) + 1;
+        if (why == BUSY && shouldRetry(failedTries)) {
+            // The cap matters only if a subclass retries for ever: it keeps the number of states finite.
+            k.calls.reserveNext(mm, block, Math.min(failedTries, Calls.MAX_TRIES - 1));
             return ResultCode.failed(Errno.EAGAIN);
         }
         abort(pfn, why);
@@ -210,7 +212,7 @@ public class Storage extends KernelPath {
         return tries < Calls.MAX_TRIES;
     }
 
-    /** {@code out_error}: rolls back the reservation. */
+    /** Rolls back the reservation, as {@code reserve_tag_storage} does at its label {@code out_error}. */
     protected void abort(@PfnNo int pfn, int why) {
         k.storage.abort(pfn);
     }
@@ -223,7 +225,8 @@ public class Storage extends KernelPath {
         if (isPinned(pfn)) {
             return ResultCode.failed(Errno.EFAULT);
         }
-        return ResultCode.failed(ResultCode.isRejected(migrate.isolate(pfn)) ? Errno.EAGAIN : Errno.EBUSY);
+        boolean isolated = !ResultCode.isRejected(migrate.isolate(pfn));
+        return ResultCode.failed(isolated ? Errno.EBUSY : Errno.EAGAIN);
     }
 
     /** Whether the folio is pinned. */

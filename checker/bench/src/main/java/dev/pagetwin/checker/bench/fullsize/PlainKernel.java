@@ -14,8 +14,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>For a fair comparison it keeps the same state and makes the same checks as the reference, even where the benchmark
  * never needs them: nothing here pins a page or maps a file, for example. A call that would have to wait or retry
  * throws {@link IllegalStateException} instead.
+ *
+ * <p>Everything is identified by a number: {@code mm} is a process, {@code va} a virtual page, {@code pfn} a page frame
+ * and {@code slot} a page of the swap device. <em>Tags</em> are arm64's memory tags (MTE), four bits for each 16-byte
+ * granule of a page.
  */
 final class PlainKernel implements Side {
+    private static final int BITS_PER_TAG = 4;
+    private static final int TAG_MASK = 0xf;
+
+    /** Who holds a page's lock. */
     private enum Lock {
         NONE,
         RECLAIM
@@ -36,13 +44,20 @@ final class PlainKernel implements Side {
         boolean shared() {
             return offset != null;
         }
+
+        /** The copy that a child gets, which does not inherit mlock. */
+        Vma unlocked() {
+            return new Vma(readable, writable, mte, /* locked= */ false, offset);
+        }
     }
 
     /** A page table entry: a present PTE or a swap entry. */
     private sealed interface Entry permits Present, Swapped {}
 
+    /** A PTE that maps the frame {@code page}. It is {@code tagged} if it has the MTE memory attribute. */
     private record Present(int page, boolean writable, boolean tagged, boolean dirty, boolean young) implements Entry {}
 
+    /** A swap entry. It is {@code exclusive} if its page belonged to this process alone. */
     private record Swapped(int slot, boolean exclusive) implements Entry {}
 
     /** The counterpart of {@code struct page}, with the page's data and tags. */
@@ -55,9 +70,17 @@ final class PlainKernel implements Side {
         boolean dirty;
         boolean writeback;
         boolean lazyFree;
+
+        /** {@code PageAnonExclusive}: whether the page belongs to one process alone. */
         boolean exclusive;
+
+        /** {@code PG_mte_tagged}: whether {@link #tags} is initialised. */
         boolean tagged;
+
+        /** {@code PG_mte_lock}: whether another thread is initialising the tags. */
         boolean tagsLocked;
+
+        /** One tag for each granule. */
         byte[] tags = new byte[0];
 
         /** The swap slot, while the page is in the swap cache. */
@@ -65,10 +88,13 @@ final class PlainKernel implements Side {
         Integer slot;
     }
 
+    /** An allocated swap slot, with the data that was written to it. */
     private static final class Slot {
         /** The number of swap entries that refer to this slot. */
         int users;
+
         int data;
+
         /** Whether a swap-in that bypasses the swap cache is reading this slot. */
         boolean claimed;
 
@@ -77,9 +103,13 @@ final class PlainKernel implements Side {
         Integer cached;
     }
 
-    /** The VMAs by process, and then by address. The next two maps have the same keys. */
+    /** The VMA of each mapped page, by process and then by address. */
     private final Map<Integer, Map<Integer, Vma>> vmas = new HashMap<>();
+
+    /** The page table entries, by process and then by address. */
     private final Map<Integer, Map<Integer, Entry>> pageTables = new HashMap<>();
+
+    /** The PFNs of the pinned pages, by process and then by address. */
     private final Map<Integer, Map<Integer, Integer>> pins = new HashMap<>();
     /** The allocated pages, by PFN. */
     private final Map<Integer, Page> pages = new HashMap<>();
@@ -130,14 +160,20 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** Allocates the page at this frame, with one reference, and with zeroed tags if {@code tags}. */
     private Page allocate(int pfn, boolean tags) {
         Page page = new Page();
         if (tags) {
-            page.tags = new byte[BenchmarkProcess.GRANULES];
-            page.tagged = true;
+            clearTags(page);
         }
         require(pages.put(pfn, page) == null);
         return page;
+    }
+
+    /** Gives a page tags, all zero. */
+    private static void clearTags(Page page) {
+        page.tags = new byte[BenchmarkProcess.GRANULES];
+        page.tagged = true;
     }
 
     /** Drops a reference to a page, and frees the page if that was the last one. */
@@ -158,11 +194,8 @@ final class PlainKernel implements Side {
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            lookUp(pageTables, mm)
-                    .put(
-                            va + i,
-                            new Present(
-                                    page + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true));
+            Present pte = new Present(page + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true);
+            lookUp(pageTables, mm).put(va + i, pte);
         }
     }
 
@@ -185,11 +218,7 @@ final class PlainKernel implements Side {
     public void fork(int mm, int child) {
         require(!vmas.containsKey(child));
         createProcess(child);
-        lookUp(vmas, mm)
-                .forEach((va, vma) -> lookUp(vmas, child)
-                        .put(
-                                va,
-                                new Vma(vma.readable(), vma.writable(), vma.mte(), /* locked= */ false, vma.offset())));
+        lookUp(vmas, mm).forEach((va, vma) -> lookUp(vmas, child).put(va, vma.unlocked()));
         for (Map.Entry<Integer, Entry> mapping : lookUp(pageTables, mm).entrySet()) {
             if (!vmaAt(mm, mapping.getKey()).shared()) {
                 Entry shared = shareWithChild(mapping.getValue());
@@ -283,11 +312,13 @@ final class PlainKernel implements Side {
         putPage(pfn, page);
     }
 
+    /** {@code swap_free}: counts one swap entry less for the slot. */
     private void swapFree(int slot) {
         lookUp(slots, slot).users--;
         freeIfUnused(slot);
     }
 
+    /** Frees a slot and its saved tags if no swap entry, cached page or swap-in uses it. */
     private void freeIfUnused(int slotNumber) {
         Slot slot = lookUp(slots, slotNumber);
         if (slot.users == 0 && slot.cached == null && !slot.claimed) {
@@ -298,7 +329,11 @@ final class PlainKernel implements Side {
 
     // ---- mprotect and mremap
 
-    /** @throws IllegalStateException if a page's tags are being initialised */
+    /**
+     * Makes the range read-only, and enables tags for it if {@code mte}.
+     *
+     * @throws IllegalStateException if a page's tags are being initialised
+     */
     @Override
     public void mprotect(int mm, int va, int len, boolean mte) {
         Map<Integer, Entry> table = lookUp(pageTables, mm);
@@ -312,13 +347,11 @@ final class PlainKernel implements Side {
                 Page page = lookUp(pages, present.page());
                 require(!page.tagsLocked);
                 if (vma.mte() && !page.tagged) {
-                    page.tags = new byte[BenchmarkProcess.GRANULES];
-                    page.tagged = true;
+                    clearTags(page);
                 }
-                table.put(
-                        i,
-                        new Present(
-                                present.page(), /* writable= */ false, vma.mte(), present.dirty(), present.young()));
+                Present readOnly =
+                        new Present(present.page(), /* writable= */ false, vma.mte(), present.dirty(), present.young());
+                table.put(i, readOnly);
             }
         }
     }
@@ -330,7 +363,8 @@ final class PlainKernel implements Side {
         for (int i = 0; i < len; i++) {
             Vma vma = lookUp(vmas, mm).remove(va + i);
             require(first.equals(vma));
-            if (lookUp(vmas, mm).put(to + i, first) != null) {
+            Vma replaced = lookUp(vmas, mm).put(to + i, first);
+            if (replaced != null) {
                 zap(mm, to + i);
             }
             Entry entry = lookUp(pageTables, mm).remove(va + i);
@@ -360,6 +394,7 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** Locks a page for reclaim, allocates a slot for it, and adds it to the swap cache. */
     private void addToSwap(int pfn, Page page, int slotNumber) {
         require(page.lock == Lock.NONE && !page.writeback && !page.lazyFree && page.slot == null);
         require(page.mappings > 0 && page.pins == 0 && !inSwapoff);
@@ -373,6 +408,7 @@ final class PlainKernel implements Side {
         page.dirty = true;
     }
 
+    /** Replaces a present PTE with a swap entry. */
     private void unmap(int mm, int va, Present entry, Page page, int slot) {
         require(!vmaAt(mm, va).locked() && page.pins == 0);
         lookUp(slots, slot).users++;
@@ -384,13 +420,14 @@ final class PlainKernel implements Side {
         page.references--;
     }
 
+    /** Saves a page's tags and data under its slot, which makes the page clean. */
     private void writeToSwap(Page page, int slotNumber) {
         Slot slot = lookUp(slots, slotNumber);
         require(page.mappings == 0 && page.dirty && slot.users > 0);
         if (page.tagged) {
             byte[] packed = new byte[BenchmarkProcess.GRANULES / 2];
             for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
-                packed[granule / 2] |= (byte) (page.tags[granule] << (granule % 2 == 0 ? 0 : 4));
+                packed[granule / 2] |= (byte) (page.tags[granule] << shiftOf(granule));
             }
             savedTags.put(slotNumber, packed);
         }
@@ -418,23 +455,28 @@ final class PlainKernel implements Side {
         }
     }
 
+    /** The position of a granule's tag within its byte of {@link #savedTags}. */
+    private static int shiftOf(int granule) {
+        return granule % 2 == 0 ? 0 : BITS_PER_TAG;
+    }
+
     /** Copies a slot's saved tags into a page, unless the page already has tags. */
     private void restoreTags(Page page, int slot) {
         byte[] packed = savedTags.get(slot);
         if (packed != null && !page.tagged) {
             page.tags = new byte[BenchmarkProcess.GRANULES];
             for (int granule = 0; granule < BenchmarkProcess.GRANULES; granule++) {
-                page.tags[granule] = (byte) (packed[granule / 2] >> (granule % 2 == 0 ? 0 : 4) & 15);
+                page.tags[granule] = (byte) ((packed[granule / 2] >> shiftOf(granule)) & TAG_MASK);
             }
             page.tagged = true;
         }
     }
 
+    /** Installs a read-only PTE for a page that has been swapped in. */
     private void map(int mm, int va, int pfn, Page page) {
         Vma vma = vmaAt(mm, va);
         if (vma.mte() && !page.tagged) {
-            page.tags = new byte[BenchmarkProcess.GRANULES];
-            page.tagged = true;
+            clearTags(page);
         }
         page.mappings++;
         lookUp(pageTables, mm)

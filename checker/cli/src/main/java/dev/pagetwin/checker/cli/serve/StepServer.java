@@ -55,6 +55,7 @@ public final class StepServer implements AutoCloseable {
     /** How long a new search waits for the previous one, which may just have been cancelled, to end. */
     private static final int SECONDS_TO_CANCEL = 3;
 
+    /** What the command line has opened: the design, the size of the machine, and any first steps. */
     private final Opening opening;
     private final HttpServer server;
     /** The start of every valid path: the token between two slashes. */
@@ -99,7 +100,7 @@ public final class StepServer implements AutoCloseable {
                 + server.getAddress().getPort() + tokenPath;
     }
 
-    /** Waits for the stop, while other threads answer. */
+    /** Blocks until the user interrupts the command. The server's own threads answer requests meanwhile. */
     public void serveUntil(Stop stop) {
         while (!stop.requested()) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
@@ -112,6 +113,7 @@ public final class StepServer implements AutoCloseable {
         threads.shutdownNow();
     }
 
+    /** Refuses a request with the wrong host, token or method, and answers any other. */
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = String.valueOf(exchange.getRequestURI().getRawPath());
@@ -187,6 +189,7 @@ public final class StepServer implements AutoCloseable {
         }
     }
 
+    /** Boots a new machine, and runs the steps of the URL on it. */
     private ChosenRun replay(StepQuery query) {
         return query.replayOn(query.boot(opening));
     }
@@ -205,6 +208,7 @@ public final class StepServer implements AutoCloseable {
         send(exchange, HTTP_OK, HTML, ServedPages.page(run, error));
     }
 
+    /** Sends the run as a file: a counterexample if it has failed, otherwise a step file. */
     private static void download(HttpExchange exchange, ChosenRun run) throws IOException {
         Counterexample cex = run.hasFailed() ? run.counterexample() : null;
         String fileName = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
@@ -227,7 +231,7 @@ public final class StepServer implements AutoCloseable {
         }
         PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
         try {
-            sendHeaders(exchange, HTTP_OK, PLAIN, 0);
+            sendHeaders(exchange, HTTP_OK, PLAIN, /* length= */ 0);
             NearestFailure nearest = NearestFailure.search(
                     run,
                     near,

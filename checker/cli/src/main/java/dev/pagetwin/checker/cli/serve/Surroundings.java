@@ -42,7 +42,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param va the virtual address of the selected page
  */
 public record Surroundings(Machine machine, MmId mm, Va va) {
-    /** If the machine has at most this many addresses or folios, all count as near. Also limits lists of extras. */
+    /**
+     * If the machine has at most this many addresses or folios, all count as near. Also the most unmapped folios, and
+     * the most slots without users, that count as near.
+     */
     private static final int FEW = 4;
 
     /**
@@ -73,6 +76,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         // The place of a difference names the objects concerned, such as a process and an address, or a frame.
         Predicate<String> isNamed = symbol -> !failure.differences().isEmpty()
                 && failure.differences().get(0).place().mentions(symbol);
+        // A contpte block is torn if only some of its PTEs have PTE_CONT.
         Predicate<Surroundings> hasTornContpteBlock = page -> Projection.isTorn(end, page.mm, page.va);
         Predicate<Surroundings> addressDiffers =
                 page -> isNamed.test(page.mm.symbol()) && isNamed.test(page.va.symbol());
@@ -134,7 +138,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return mm + " " + va;
     }
 
-    /** The process that a fork would create, or the chosen one if all exist. */
+    /** The process that a fork would create, or the selected one if all exist. */
     public MmId child() {
         return machine.bounds().mmIds().stream()
                 .filter(id -> !machine.alive(id))
@@ -187,7 +191,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         if (machine.bounds().vas() <= FEW) {
             addresses.addAll(machine.bounds().vaIds());
         } else if (machine.bounds().inRange(va, 2)) {
-            // Reclaim and migration go through a folio PTE by PTE.
+            // The next address exists. Add it, because reclaim and migration go through a folio PTE by PTE.
             addresses.add(va.plus(1));
         }
         // Add the start of one more VMA, since a design may confuse two mappings.
@@ -198,6 +202,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return List.copyOf(addresses);
     }
 
+    /** Whether a VMA begins at this address in any process. */
     private boolean beginsVma(Va address) {
         return machine.mms().any(space -> {
             if (!space.vmas().has(address)) {
@@ -217,9 +222,10 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         // Many operations have the same arguments, so the values of each are computed only once.
         Map<String, List<@Nullable Object>> values = new HashMap<>();
         for (OpKind kind : Ops.KINDS) {
-            StepCandidates candidates = StepCandidates.of(
-                    kind,
-                    arg -> values.computeIfAbsent(arg.name() + arg.type() + arg.nullable(), key -> valuesOf(arg)));
+            StepCandidates candidates = StepCandidates.of(kind, arg -> {
+                String signature = arg.name() + arg.type() + arg.nullable();
+                return values.computeIfAbsent(signature, key -> valuesOf(arg));
+            });
             steps.addAll(candidates.possibleOrNearest(machine));
         }
         return steps;
@@ -295,6 +301,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
                 frames.add(machine.head(frame));
             }
         }
+        // Add folios that no address leads to, or all folios of a small machine.
         machine.folios().keys().stream()
                 .filter(head -> machine.folios().size() <= FEW || machine.mappingsOfFolio(head) == 0)
                 .limit(FEW)
@@ -302,6 +309,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         List<Pfn> free = machine.bounds().pfns().stream()
                 .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
                 .toList();
+        // Add free frames that can have tags, and one free frame inside a tag storage block.
         frames.addAll(firstFree(free.stream().filter(machine::taggable).toList()));
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)

@@ -53,6 +53,7 @@ public final class SpecSite {
 
     private static final String TITLE = "The pagetwin specification";
 
+    /** Draws the diagrams, and knows which arrows the model takes and which were seen on real Linux kernels. */
     private final Flowcharts charts = new Flowcharts(ArrowTraces.recorded(), LinuxFindings.allRecordings());
     /** The pages so far, by their relative paths. */
     private final Map<String, String> files = new TreeMap<>();
@@ -62,10 +63,15 @@ public final class SpecSite {
     private final Set<String> sourceFiles = new HashSet<>();
     private final Progress progress;
 
+    /** A diagram, with the lines of its introduction and of its source in the Mermaid language. */
     private record DiagramView(
             Diagram diagram, List<String> introduction, List<String> mermaid, List<ArrowView> arrows) {}
 
-    /** @param seen the releases that took the arrow; empty if none did */
+    /**
+     * An arrow, with the operations that cause it.
+     *
+     * @param seen the Linux releases that were seen to make this change of state; empty if none was
+     */
     private record ArrowView(Arrow arrow, String seen, List<LinuxCalls> evidence, List<OperationView> operations) {}
 
     /** The system calls with which a real kernel was seen to take an arrow. */
@@ -74,6 +80,10 @@ public final class SpecSite {
     /** An operation that takes an arrow. */
     private record OperationView(RuleView rule, ArrowTrace trace, String tracePage, List<String> steps, String seen) {}
 
+    /**
+     * A rule is the code of one operation. {@code function} is the Linux function that it models, and {@code spans} are
+     * the pieces of its highlighted code.
+     */
     private record RuleView(String name, String function, String comment, String file, List<RuleSource.Span> spans) {}
 
     /** A chapter, which is a package of operations on one subject. */
@@ -104,6 +114,7 @@ public final class SpecSite {
         Map<String, Object> model = new HashMap<>();
         model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
         model.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
+        // The cores: small specifications of one subject each.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             addSource(core.getSimpleName());
         }
@@ -167,18 +178,19 @@ public final class SpecSite {
         for (Counterexample cex : BrokenProperty.ofSeededBugs().values()) {
             SeededBug bug = SeededBugs.named(cex.id());
             if (bug != null && linkedBugs.contains(cex.id())) {
-                add(
-                        "counterexamples/" + cex.id() + ".html",
-                        CexPage.ofFailure(
-                                        cex,
-                                        RecordedRun.of(cex, bug.design()),
-                                        bug.design(),
-                                        "pagetwin replay " + cex.id())
-                                .html());
+                addCounterexample(cex, bug);
             }
         }
         index.put("properties", propertiesByKind.entrySet());
         index.put("kernelRules", kernelRules);
+    }
+
+    /** Adds the page that shows how a seeded bug, a deliberately wrong kernel, violates a property. */
+    private void addCounterexample(Counterexample cex, SeededBug bug) {
+        RecordedRun run = RecordedRun.of(cex, bug.design());
+        String replayCommand = "pagetwin replay " + cex.id();
+        String html = CexPage.ofFailure(cex, run, bug.design(), replayCommand).html();
+        add("counterexamples/" + cex.id() + ".html", html);
     }
 
     /** Adds a page for each arrow of a diagram. */
@@ -214,6 +226,7 @@ public final class SpecSite {
                 charts.ranked(arrow).stream().map(this::addOperation).toList());
     }
 
+    /** Adds the pages for one operation that causes an arrow: its shortest run, and its rule. */
     private OperationView addOperation(ArrowTrace trace) {
         Arrow arrow = trace.arrow();
         String name = trace.operation().name();
@@ -249,6 +262,7 @@ public final class SpecSite {
         return rules.computeIfAbsent(operation, this::addRule);
     }
 
+    /** Adds the page of an operation, with its code and the arrows that it causes. */
     private RuleView addRule(OpKind operation) {
         RuleSource source = RuleSource.of(operation);
         addSource(source.file());

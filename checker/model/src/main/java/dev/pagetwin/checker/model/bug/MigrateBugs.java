@@ -58,7 +58,7 @@ final class MigrateBugs {
             bug("migrate", "remap-ignores-prot-mte", "swap+mprotect+migration", AGREEMENT)
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
-                        protected boolean needsTaggableDestination(int pfn, byte vma) {
+                        protected boolean isRemappedAsTagged(int pfn, byte vma) {
                             return k.frames.tagged(pfn);
                         }
                     }),

@@ -14,8 +14,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * hold data pages while it is idle.
  *
  * <p>This base class keeps three free lists up to date by hooking the model kernel's page allocator: ordinary memory,
- * CMA, and tag storage. The last quarter of the data frames is ordinary CMA. As in {@code __rmqueue}, CMA is tried
- * first when it holds more than half of the free pages, and is the fallback otherwise.
+ * CMA (the contiguous memory allocator's area, which takes only movable pages), and tag storage. The last quarter of
+ * the data frames is CMA that is not tag storage, here called <em>ordinary CMA</em>. As in {@code __rmqueue}, CMA is
+ * tried first when it holds more than half of the free pages, and is the fallback otherwise.
  *
  * <p>A <em>block</em> is the unit in which tag storage is reserved, and is named by its first frame. An instance serves
  * one kernel.
@@ -92,6 +93,7 @@ abstract class Policy {
 
     /** The kernel's page allocator, extended to mirror each allocation and free in the policy's lists. */
     private final class TrackingAllocator extends PageAlloc {
+        /** Whether {@link #attachedKernel} has filled the lists. Until then there is nothing to update. */
         private boolean listsFilled;
 
         TrackingAllocator(Core k) {
@@ -208,7 +210,10 @@ abstract class Policy {
         boolean fits(@PfnNo int frame);
     }
 
-    /** The first matching frame, trying the lists in order. Counts as one frame scanned. */
+    /**
+     * The first matching frame, trying the lists in order. Is recorded as one frame scanned, however many it has
+     * skipped.
+     */
     protected final Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {
             for (int i = 0; i < list.size(); i++) {
@@ -244,7 +249,7 @@ abstract class Policy {
     public Choice target(boolean tagged) {
         if (tagged) {
             Choice ready = firstFree(this::isReady, taggable());
-            return ready.refused() ? choose(true) : ready;
+            return ready.refused() ? choose(/* tagged= */ true) : ready;
         }
         Choice outsideStorage = firstFree(frame -> !isStorage(frame), ordinaryAndCma());
         return outsideStorage.refused() ? firstFree(frame -> true, storage(), cma()) : outsideStorage;
@@ -269,6 +274,7 @@ abstract class Policy {
         if (isStorage(frame)) {
             return attachedKernel().storage.blockAround(frame);
         }
+        // With no block to start after, nextBlock returns the frame's first block.
         return attachedKernel().storage.nextBlock(frame, Ids.NO_PFN);
     }
 

@@ -66,6 +66,8 @@ final class WorkloadPrograms {
     private final Workload workload;
     private final Size size;
     private final Random random;
+
+    /** Runs each operation. Its {@code must} requires success, whereas {@code step} returns the result. */
     private final PolicyTwin twin;
     private final FaultHandler faults;
     private final List<ShortPin> shortPins = new ArrayList<>();
@@ -73,8 +75,10 @@ final class WorkloadPrograms {
     /** For each program, how many pages of its working set it has faulted in. */
     private final int[] populatedPages = new int[Size.PROGRAMS];
 
+    /** Whether {@link #evacuateForFirstMteVma} has already moved the data out of tag storage. */
     private boolean storageEvacuated;
-    // The measurements; PolicyMeasurement describes them.
+
+    // The allocations of tagged pages and of untagged (data) pages that were requested, and those that failed.
     private long askedTagged;
     private long refusedTagged;
     private long askedData;
@@ -83,8 +87,13 @@ final class WorkloadPrograms {
     /** The pages that were already mapped when their VMA became PROT_MTE. */
     private long becameTagged;
 
+    /** The most frames that the policy has looked at for one allocation. */
     private int framesScanned;
+
+    /** The faults on a PTE whose page had no tag storage yet. */
     private long waits;
+
+    /** The processes that were killed because such a fault could not be resolved. */
     private long signals;
 
     /** A short-term pin and the tick at which it is released. */
@@ -146,13 +155,14 @@ final class WorkloadPrograms {
         }
     }
 
-    /** Faults in up to so many more pages of a program's working set. */
+    /** Faults in up to {@code pages} more pages of a program's working set. */
     private void grow(int program, int pages) {
         for (int i = 0; i < pages && populatedPages[program] < wantedPages(program); i++) {
             access(mm(program), Va.of(populatedPages[program]++));
         }
     }
 
+    /** Runs one tick: releases expired pins, lets each program grow, and performs one random action. */
     private void tick(int tick) {
         double time = (double) tick / size.ticks();
         releaseDuePins(tick);
@@ -167,6 +177,7 @@ final class WorkloadPrograms {
         int releaseTick = 1 + tick + random.nextInt(PIN_TICKS);
         boolean longTerm = random.nextInt(ONE_LONG_PIN_IN) == 0;
         MmId mm = mm(program);
+        // The workload gives the percentage of ticks for each action. The remaining ticks are writes.
         if (percentile < workload.exits()) {
             exit(mm);
             start(program, time);
@@ -179,6 +190,7 @@ final class WorkloadPrograms {
         }
     }
 
+    /** The size of a program's working set. */
     private int wantedPages(int program) {
         return workload.wanted(program, size);
     }
@@ -316,6 +328,7 @@ final class WorkloadPrograms {
         return machine().mm(mm).presentAt(va).waits();
     }
 
+    /** Frees a page with {@code MADV_DONTNEED}, unless it is pinned. */
     private void discard(MmId mm, Va va) {
         if (machine().mm(mm).pins().has(va)) {
             return;
@@ -341,16 +354,16 @@ final class WorkloadPrograms {
         if (!longTerm) {
             twin.must(new Storage.Pin(mm, va, /* write= */ true));
             shortPins.add(new ShortPin(mm, va, releaseTick));
-        return;
+            return;
         }
         Result result = twin.step(new Pin(mm, va, /* write= */ true));
         if (isRefusedAsTagStorage(result) && faults.leave(entry.page())) {
-        Pte.@Nullable Present migrated = machine().mm(mm).present(va);
-        if (migrated != null && migrated.prot() == Prot.RW) {
-        twin.step(new Pin(mm, va, /* write= */ true));
+            Pte.@Nullable Present migrated = machine().mm(mm).present(va);
+            if (migrated != null && migrated.prot() == Prot.RW) {
+                twin.step(new Pin(mm, va, /* write= */ true));
+            }
         }
-        }
-        }
+    }
 
     private static boolean isRefusedAsTagStorage(Result result) {
         return result.equals(new Result.Rejected(Rejection.TAG_STORAGE));

@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The text and JSON of the review of the dynamic tag storage series, which has two parts. The first compares the blocks
- * of tag storage that an allocation needs with those that each version's formula reserves; see
+ * The text and JSON of the review of a Linux patch series, dynamic tag storage, which lets the memory for MTE tags hold
+ * data while it is idle. The review has two parts. The first compares the <em>blocks</em> (units of tag storage) that
+ * an allocation needs with those that the <em>formula</em> in each version of the series reserves; see
  * {@link BlockReservation}. The second checks a race of mprotect with migration; see {@link CopyRace}.
  *
  * @param questions single allocations that the formulas are asked about
@@ -48,7 +49,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return reservations.stream().allMatch(Reserved::right);
     }
     
-    /** Formats the review questions (in pages), then the parameter sweep (in blocks). Neither needs a search. */
+    /** Formats the review questions (in pages), then the grid (in blocks). Neither needs a search. */
     public List<String> reservationLines(Colours colours) {
         List<String> lines = new ArrayList<>();
         lines.add("Pages of tag storage needed and reserved; (+2): two too many, (-2): two too few");
@@ -60,7 +61,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return lines;
     }
 
-    /** Formats the race. */
+    /** Formats the race: its question, the result for each way to handle it, and a note on version 3 of the series. */
     public List<String> raceLines(Colours colours) {
         List<String> lines = new ArrayList<>(Wrap.words("", CopyRace.QUESTION));
         lines.addAll(raceTable().lines(colours));
@@ -91,6 +92,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
             return Phrases.count(cex.steps().size(), "step") + " break " + String.join(", ", cex.divergence().broken());
             }
 
+    /** The table with a line for each question, counted in pages. */
     private Table questionTable() {
         Table table = tableWithFormulas("question");
         for (Question question : questions) {
@@ -111,15 +113,15 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         Table table = tableWithFormulas("region starts", ">block", ">order", "first tag page");
         for (int i = 0; i < grid.size(); i++) {
             Row row = grid.get(i);
-            int first = row.order();
+            int firstOrder = row.order();
             while (i + 1 < grid.size() && sameOutcome(row, grid.get(i + 1))) {
                 i++;
             }
-            int last = grid.get(i).order();
+            int lastOrder = grid.get(i).order();
             List<Object> cells = new ArrayList<>(List.of(
                     row.start() == 0 ? "aligned" : row.start() + " pages on",
                     row.block(),
-                    first == last ? String.valueOf(first) : first + "-" + last,
+                    firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder,
                     row.everywhere() ? "any" : commaSeparated(row.tagPages()),
                     row.needed()));
             row.reserved().forEach(reserved -> cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ "")));
@@ -138,6 +140,10 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         return new Table(columns.toArray(String[]::new));
     }
 
+    /**
+     * Whether two rows differ only in their order, and hold wherever the allocation lies, so that they can share a
+     * line.
+     */
     private static boolean sameOutcome(Row row, Row next) {
         return row.everywhere()
                 && next.everywhere()
@@ -154,14 +160,17 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     /**
      * Formats a reservation, such as {@code 4 (-1,+2)}: 4 reserved, 1 needed but missing, and 2 not needed.
      *
-     * @param blockSize the pages of a block to count in pages, or 1 to count in blocks
+     * @param blockSize the number of pages in a block, to print pages; or 1, to print blocks
      */
     private static String reservationText(Reserved reserved, int blockSize, String pastEndNote) {
         String number = String.valueOf(reserved.blocks() * blockSize);
         String missing = reserved.missing() == 0 ? "" : "-" + reserved.missing() * blockSize;
         String surplus = reserved.surplus() == 0 ? "" : "+" + reserved.surplus() * blockSize;
         String between = missing.isEmpty() || surplus.isEmpty() ? "" : ",";
-        return reserved.right() ? number + pastEndNote : number + " (" + missing + between + surplus + pastEndNote + ")";
+        if (reserved.right()) {
+            return number + pastEndNote;
+        }
+        return number + " (" + missing + between + surplus + pastEndNote + ")";
     }
 
     /** The summary line. */

@@ -15,7 +15,8 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * <p>A write error fails the save and loses nothing. A read error is equivalent to a swap read error, which is not
  * modelled: it throws {@link UncheckedIOException}.
  *
- * <p>The index maps each key to a kind and a position. The kind, in the low two bits, is one of:
+ * <p>A record's <em>key</em> is its swap entry. The index maps each key to a kind and a position. The kind, in the low
+ * two bits, is one of:
  *
  * <ul>
  *   <li>{@link #MEMORY}: only in the inner store. The position is that in the queue of records to spill.
@@ -30,12 +31,15 @@ public final class SpillingTagStore implements SavedTagStore {
     private static final int FILE = 2;
     private static final int STAGED = 3;
 
+    /** What the index returns for a key that has no record. */
+    private static final long ABSENT = 0;
+
     private final SavedTagStore inner;
     private final int limit;
     private final RecordFile file;
 
     /** Scratch buffer for a record on its way between memory and the file. */
-    private final byte[] moving;
+    private final byte[] transferBuffer;
 
     private final SlotIndex index = new SlotIndex();
 
@@ -49,7 +53,7 @@ public final class SpillingTagStore implements SavedTagStore {
     private final LongHashSet staged = new LongHashSet();
 
     /** The size of the file in records, holes included. */
-    private long places;
+    private long fileSize;
 
     /**
      * @param inner the in-memory store
@@ -65,11 +69,15 @@ public final class SpillingTagStore implements SavedTagStore {
         this.inner = inner;
         this.limit = limit;
         this.file = file;
-        this.moving = new byte[tagBytes];
+        this.transferBuffer = new byte[tagBytes];
     }
 
     private static long indexValue(long position, int kind) {
         return (position << KIND_BITS) | kind;
+    }
+
+    private static int kind(long indexValue) {
+        return (int) (indexValue & KIND_MASK);
     }
 
     private static long position(long indexValue) {
@@ -97,59 +105,65 @@ public final class SpillingTagStore implements SavedTagStore {
         if (!inner.put(key, packed)) {
             return false;
         }
-        freePosition(index.put(key, indexValue(order.add(key, index), MEMORY)));
+        relocate(key, order.add(key, index), MEMORY);
         return true;
     }
 
     private boolean putInFile(long key, byte[] packed) {
-        long place = write(packed);
-        if (place < 0) {
+        long position = write(packed);
+        if (position < 0) {
             return false;
         }
         dropStaged(key);
         inner.remove(key);
-        freePosition(index.put(key, indexValue(place, FILE)));
+        relocate(key, position, FILE);
         return true;
     }
 
     /** Writes saved tags to the file. Prefetched tags also stay in memory, but no longer count towards the limit. */
     private boolean spill(long key) {
-        inner.get(key, moving);
-        long place = write(moving);
-        if (place < 0) {
+        inner.get(key, transferBuffer);
+        long position = write(transferBuffer);
+        if (position < 0) {
             return false;
         }
         if (staged.contains(key)) {
-            freePosition(index.put(key, indexValue(place, STAGED)));
+            relocate(key, position, STAGED);
         } else {
             inner.remove(key);
-            freePosition(index.put(key, indexValue(place, FILE)));
+            relocate(key, position, FILE);
         }
         return true;
     }
 
     /** Writes saved tags to the file, reusing a hole if possible. Returns the position, or -1 on error. */
     private long write(byte[] tags) {
-        boolean hole = holes.notEmpty();
-        long place = hole ? holes.getLast() : places;
+        boolean reusesHole = holes.notEmpty();
+        long position = reusesHole ? holes.getLast() : fileSize;
         try {
-            file.write(place, tags);
+            file.write(position, tags);
         } catch (IOException e) {
             return -1;
         }
-        if (hole) {
+        if (reusesHole) {
             holes.removeAtIndex(holes.size() - 1);
         } else {
-            places++;
+            fileSize++;
         }
-        return place;
+        return position;
+    }
+
+    /** Enters a record's new position and kind in the index, and frees its old position, if it had one. */
+    private void relocate(long key, long position, int kind) {
+        long oldValue = index.put(key, indexValue(position, kind));
+        freePosition(oldValue);
     }
 
     /** Frees the queue or file position in an index value. */
     private void freePosition(long value) {
-        if ((value & KIND_MASK) == MEMORY) {
+        if (kind(value) == MEMORY) {
             order.remove(position(value));
-        } else if (value != 0) {
+        } else if (value != ABSENT) {
             holes.add(position(value));
         }
     }
@@ -165,16 +179,16 @@ public final class SpillingTagStore implements SavedTagStore {
     @Override
     public boolean read(long key, byte[] packedOut) {
         long value = index.get(key);
-        if ((value & KIND_MASK) != FILE) {
+        if (kind(value) != FILE) {
             return inner.get(key, packedOut);
         }
         readFile(position(value), packedOut);
         return true;
     }
 
-    private void readFile(long place, byte[] recordOut) {
+    private void readFile(long position, byte[] recordOut) {
         try {
-            file.read(place, recordOut);
+            file.read(position, recordOut);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read the tag spill file", e);
         }
@@ -184,12 +198,12 @@ public final class SpillingTagStore implements SavedTagStore {
     @Override
     public void stage(long key) {
         long value = index.get(key);
-        if ((value & KIND_MASK) == FILE) {
-            readFile(position(value), moving);
-            inner.put(key, moving);
+        if (kind(value) == FILE) {
+            readFile(position(value), transferBuffer);
+            inner.put(key, transferBuffer);
             index.put(key, indexValue(position(value), STAGED));
         }
-        if (value != 0) {
+        if (value != ABSENT) {
             staged.add(key);
         }
     }
@@ -208,7 +222,7 @@ public final class SpillingTagStore implements SavedTagStore {
     private void dropStaged(long key) {
         staged.remove(key);
         long value = index.get(key);
-        if ((value & KIND_MASK) == STAGED) {
+        if (kind(value) == STAGED) {
             inner.remove(key);
             index.put(key, indexValue(position(value), FILE));
         }
@@ -231,7 +245,7 @@ public final class SpillingTagStore implements SavedTagStore {
         order.clear();
         staged.clear();
         holes.clear();
-        places = 0;
+        fileSize = 0;
         try {
             file.clear();
         } catch (IOException e) {
@@ -254,8 +268,9 @@ public final class SpillingTagStore implements SavedTagStore {
     /** A record that is both in the file and staged counts once. */
     @Override
     public int allocated() {
-        int inFile = (int) places - holes.size();
-        return inner.allocated() + inFile - staged.count(key -> (index.get(key) & KIND_MASK) == STAGED);
+        int inFile = (int) fileSize - holes.size();
+        int inBoth = staged.count(key -> kind(index.get(key)) == STAGED);
+        return inner.allocated() + inFile - inBoth;
     }
 
     /**
@@ -279,16 +294,18 @@ public final class SpillingTagStore implements SavedTagStore {
             return next++;
         }
 
-        private int at(long place) {
-            return (int) place & (keys.length - 1);
+        /** The index in the ring buffer of a position. */
+        private int at(long position) {
+            return (int) position & (keys.length - 1);
         }
 
-        /** Compacts the queue and updates the positions in the index. */
+        /** Closes the gaps, and updates the positions in the index. Doubles the buffer if it stays over half full. */
         private void compact(SlotIndex index) {
-            long[] compacted = new long[size * 2 > keys.length ? keys.length * 2 : keys.length];
+            int capacity = size * 2 > keys.length ? keys.length * 2 : keys.length;
+            long[] compacted = new long[capacity];
             int kept = 0;
-            for (long place = first; place < next; place++) {
-                long key = keys[at(place)];
+            for (long position = first; position < next; position++) {
+                long key = keys[at(position)];
                 if (key != GAP) {
                     index.put(key, indexValue(kept, MEMORY));
                     compacted[kept++] = key;
@@ -299,8 +316,8 @@ public final class SpillingTagStore implements SavedTagStore {
             next = kept;
         }
 
-        void remove(long place) {
-            keys[at(place)] = GAP;
+        void remove(long position) {
+            keys[at(position)] = GAP;
             size--;
             while (first < next && keys[at(first)] == GAP) {
                 first++;

@@ -11,13 +11,16 @@ import java.util.Arrays;
  * allocators put tag 0 between their blocks, so the code makes runs of tag 0 cheap. To encode, call {@link #measure},
  * and then {@link #write} or {@link #inline}. Not thread-safe. Allocates nothing after construction.
  *
+ * <p>A <em>granule</em> is the 16 bytes of memory that share a 4-bit tag. The input is <em>packed</em>: two tags to a
+ * byte, with the even granule in the low half.
+ *
  * <p>Bits are numbered from the low end of the first byte. An encoding consists of:
  *
  * <ol>
  *   <li>A header with two parameters of 3 bits each: one for the lengths of runs of tag 0, and one for those of other
  *       runs. The encoder picks the values that give the shortest encoding.
- *   <li>For each run, its tag. The first run, and a run after one of tag 0, have 4 bits. Any other has a bit 0 for tag
- *       0, or else a bit 1 and 4 bits.
+ *   <li>For each run, its tag. The first run, and a run that follows one of tag 0, store the tag in 4 bits. Any
+ *       other run probably has tag 0, which is written as a single 0 bit. If not, it has a 1 bit and then the tag.
  *   <li>After the tag of each run but the last, its length. The last run is what is left of the page.
  *   <li>A bit 1, followed only by zeroes, so that the decoder can find the end without knowing the size.
  * </ol>
@@ -34,10 +37,18 @@ public class TagRuns {
     private static final int TAG_MASK = (1 << TAG_BITS) - 1;
     private static final int TAGS_PER_LONG = Long.SIZE / TAG_BITS;
     private static final int PARAMETER_BITS = 3;
+
+    /** The number of values that a header parameter can have. */
     private static final int PARAMETERS = 1 << PARAMETER_BITS;
+
     private static final int HEADER_BITS = 2 * PARAMETER_BITS;
+
+    /** The width of one of the counters that share a long; see {@link #costs}. */
     private static final int LANE_BITS = 16;
+
     private static final int LANES_PER_LONG = Long.SIZE / LANE_BITS;
+
+    /** Reads and writes eight bytes of an array as one little-endian long. */
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
     private final int granules;
@@ -67,13 +78,18 @@ public class TagRuns {
     /** The number of runs. */
     private int runs;
 
+    /** The Exp-Golomb parameter that {@link #measure} has chosen for the lengths of runs of tag 0. */
     private int zeroParameter;
+
+    /** The parameter for the lengths of the other runs. */
     private int otherParameter;
 
+    /** The bits that were appended, but do not fill a byte yet. */
+    private long pendingBits;
 
-    // The state of append(): the bits that do not fill a byte yet, their number, and the index of the next byte.
-    private long gathered;
-    private int count;
+    private int pendingBitCount;
+
+    /** The index of the next output byte. */
     private int writeAt;
 
     /** A codec for pages with this number of granules. */
@@ -89,6 +105,7 @@ public class TagRuns {
         }
     }
 
+    /** The bit position, within its long, of the lane of parameter {@code k}. */
     private static int laneShift(int k) {
         return (k % LANES_PER_LONG) * LANE_BITS;
     }
@@ -170,8 +187,10 @@ public class TagRuns {
             // A nibble of this is not 0 where a tag differs from the one before it.
             long changed = word ^ ((word << TAG_BITS) | previous);
             while (changed != 0) {
+                // The position of the lowest such nibble: that of its lowest set bit, rounded down.
                 int bitOffset = Long.numberOfTrailingZeros(changed) & -TAG_BITS;
-                runStart = startNextRun(runStart, granule + bitOffset / TAG_BITS, (int) (word >>> bitOffset) & TAG_MASK);
+                int newTag = (int) (word >>> bitOffset) & TAG_MASK;
+                runStart = startNextRun(runStart, granule + bitOffset / TAG_BITS, newTag);
                 changed &= ~((long) TAG_MASK << bitOffset);
             }
             previous = (int) (word >>> (Long.SIZE - TAG_BITS));
@@ -198,15 +217,15 @@ public class TagRuns {
 
     /** Encodes the tags last passed to {@link #measure}, padded to whole bytes. */
     public void write(byte[] out, int at) {
-        gathered = 0;
-        count = 0;
+        pendingBits = 0;
+        pendingBitCount = 0;
         writeAt = at;
         append(out, zeroParameter | (otherParameter << PARAMETER_BITS), HEADER_BITS);
         append(out, tags[0], TAG_BITS);
         for (int i = 1; i < runs; i++) {
-            boolean zero = tags[i - 1] == 0;
-            appendLength(out, lengths[i - 1], zero ? zeroParameter : otherParameter);
-            if (zero) {
+            boolean followsTagZero = tags[i - 1] == 0;
+            appendLength(out, lengths[i - 1], followsTagZero ? zeroParameter : otherParameter);
+            if (followsTagZero) {
                 append(out, tags[i], TAG_BITS);
             } else if (tags[i] == 0) {
                 append(out, 0, 1);
@@ -216,12 +235,13 @@ public class TagRuns {
         }
         // The end mark.
         append(out, 1, 1);
-        for (; count > 0; count -= 8) {
-            out[writeAt++] = (byte) gathered;
-            gathered >>>= 8;
+        for (; pendingBitCount > 0; pendingBitCount -= Byte.SIZE) {
+            out[writeAt++] = (byte) pendingBits;
+            pendingBits >>>= Byte.SIZE;
         }
     }
 
+    /** Appends the Exp-Golomb code of a length, as the class comment defines it. */
     private void appendLength(byte[] out, int length, int k) {
         int value = length - 1 + (1 << k);
         int topBit = highestSetBit(value);
@@ -232,12 +252,12 @@ public class TagRuns {
 
     /** Appends the low {@code width} bits of the value, and writes each byte that is complete. */
     private void append(byte[] out, int value, int width) {
-        gathered |= (long) value << count;
-        count += width;
-        while (count >= 8) {
-            out[writeAt++] = (byte) gathered;
-            gathered >>>= 8;
-            count -= 8;
+        pendingBits |= (long) value << pendingBitCount;
+        pendingBitCount += width;
+        while (pendingBitCount >= Byte.SIZE) {
+            out[writeAt++] = (byte) pendingBits;
+            pendingBits >>>= Byte.SIZE;
+            pendingBitCount -= Byte.SIZE;
         }
     }
 
@@ -259,7 +279,8 @@ public class TagRuns {
     /** Decodes tags from at most {@code size} bytes. */
     public void decode(byte[] code, int at, int size, byte[] packedOut) {
         int end = findEndMark(code, at, size);
-        int position = at << 3;
+        int position = at * Byte.SIZE;
+        // The window holds the next bits of the encoding, with the first one lowest.
         long window = readBits(code, position);
         int zeroK = lowBits((int) window, PARAMETER_BITS);
         int otherK = lowBits((int) (window >>> PARAMETER_BITS), PARAMETER_BITS);
@@ -273,7 +294,8 @@ public class TagRuns {
             int k = tag == 0 ? zeroK : otherK;
             int topBit = k + zeroes;
             int value = (1 << topBit) | lowBits((int) (window >>> (zeroes + 1)), topBit);
-            int next = granule + value + 1 - (1 << k);
+            int length = value + 1 - (1 << k);
+            int next = granule + length;
             fillRun(packedOut, granule, next, tag);
             granule = next;
             // Decode the tag of the next run.
@@ -282,9 +304,12 @@ public class TagRuns {
             if (tag == 0) {
                 tag = rest & TAG_MASK;
                 used += TAG_BITS;
+            } else if ((rest & 1) == 0) {
+                tag = 0;
+                used += 1;
             } else {
-                tag = (rest & 1) == 0 ? 0 : (rest >>> 1) & TAG_MASK;
-                used += (rest & 1) == 0 ? 1 : 1 + TAG_BITS;
+                tag = (rest >>> 1) & TAG_MASK;
+                used += 1 + TAG_BITS;
             }
             position += used;
         }
@@ -297,10 +322,10 @@ public class TagRuns {
         while (last > at && code[last] == 0) {
             last--;
         }
-        return (last << 3) + highestSetBit(code[last] & 0xff);
+        return last * Byte.SIZE + highestSetBit(code[last] & 0xff);
     }
 
-    /** Reads at least 57 bits from a bit position, or all that remain. */
+    /** Reads the bits from a bit position on: the rest of its byte and the next seven bytes, or all that remain. */
     private static long readBits(byte[] code, int position) {
         int at = position >> 3;
         if (at + Long.BYTES <= code.length) {
@@ -320,6 +345,7 @@ public class TagRuns {
     private static void fillRun(byte[] packed, int from, int to, int tag) {
         int granule = from;
         if ((granule & 1) != 0 && granule < to) {
+            // The run starts in the high half of a byte.
             packed[granule >> 1] = (byte) ((packed[granule >> 1] & TAG_MASK) | (tag << TAG_BITS));
             granule++;
         }
@@ -329,6 +355,7 @@ public class TagRuns {
             packed[at] = (byte) pair;
         }
         if ((to & 1) != 0 && granule < to) {
+            // The run ends in the low half of a byte.
             packed[end] = (byte) tag;
         }
     }
