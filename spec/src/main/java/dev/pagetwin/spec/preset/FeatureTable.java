@@ -66,6 +66,7 @@ final class FeatureTable {
     /** The names that lines refer to. Each must also be defined by a section. */
     private final Set<String> mentioned = new TreeSet<>();
 
+    /** The combinations of three features that {@code triples} lines name. */
     private final List<List<String>> triples = new ArrayList<>();
     /** The feature or part whose lines are being parsed. */
     private String section = BASE;
@@ -153,13 +154,13 @@ final class FeatureTable {
         return List.copyOf(triples);
     }
 
-    /** Why two different features cannot meet on a page, or null if they can. */
+    /** Why two different features cannot both act on one page, or null if they can. */
     @Nullable
     String conflict(String first, String second) {
         return conflicts.get(Set.of(first, second));
     }
 
-    /** The preset of these features, which exist. */
+    /** Generates the preset that combines these features. The caller has checked that they exist. */
     Preset generate(List<String> names) {
         Set<String> present = withParts(names);
         Bounds bounds = bounds(items("size", present), profile(items("set", present)));
@@ -174,18 +175,18 @@ final class FeatureTable {
         Preset unrestricted =
                 new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
         // A kernel path is switched on as a whole, so its unwanted operations must be disabled one by one.
-        Set<String> frozen = new HashSet<>();
+        Set<String> disabled = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
             if (unrestricted.isOn(kind.path()) && !enabled.contains(kind.name())) {
-                frozen.add(kind.name());
+                disabled.add(kind.name());
             }
         }
         for (String item : off) {
             if (enabled.contains(TableText.operation(item).name())) {
-                frozen.addAll(TableText.disabled(item, bounds));
+                disabled.addAll(TableText.disabled(item, bounds));
             }
         }
-        return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(frozen));
+        return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(disabled));
     }
 
     /** The features and all parts that they use. Unconditional {@code uses} lines are applied first. */
@@ -204,6 +205,7 @@ final class FeatureTable {
         return present;
     }
 
+    /** The items of all rules with this key that apply. */
     private List<String> items(String key, Set<String> present) {
         return rules.stream()
                 .filter(rule -> rule.key().equals(key) && rule.appliesTo(present))
@@ -219,6 +221,7 @@ final class FeatureTable {
                 options.contains("scrub"));
     }
 
+    /** Builds the bounds from items such as {@code vas=2}. If a bound is given twice, the larger value wins. */
     private static Bounds bounds(List<String> limits, Profile profile) {
         Map<String, Integer> size = new HashMap<>();
         for (String limit : limits) {

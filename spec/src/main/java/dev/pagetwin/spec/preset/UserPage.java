@@ -28,8 +28,9 @@ import java.util.stream.IntStream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One virtual page of one process in a state, with the predicates by which {@link Meeting} sees that a feature is at
- * work on it.
+ * One virtual page of one process in a state of the model. Its predicates tell whether a <em>feature</em>, such as fork
+ * or swap, is acting on the page. {@link Meeting} uses them to confirm that a preset which combines features reaches a
+ * state in which they all act on one page.
  *
  * <p>A state has no history. So some predicates infer an earlier step from the way in which {@code features.txt}
  * restricts the feature's presets. Others ask whether a step could be taken now, which is so if its {@code guard}
@@ -50,7 +51,10 @@ record UserPage(Machine m, MmId mm, Va va) {
         return m.offset(mm, va);
     }
 
-    /** The frame with the content: mapped, under migration, in the swap cache or in the page cache. */
+    /**
+     * The frame that holds the page's content, or null. It may be mapped, under migration, in the swap cache or in the
+     * page cache.
+     */
     @Nullable
     Pfn frame() {
         Pfn mapped = space().page(va);
@@ -72,6 +76,7 @@ record UserPage(Machine m, MmId mm, Va va) {
         return mapped == null ? swapEntry() : m.slotOf(mapped);
     }
 
+    /** The slot of the page's swap entry, in the page table or in the shmem file, or null. */
     private @Nullable SlotId swapEntry() {
         if (pte() instanceof Pte.Swap entry) {
             return entry.slot();
@@ -97,14 +102,14 @@ record UserPage(Machine m, MmId mm, Va va) {
         return vma != null && test.test(vma);
     }
 
-    /** The page has tag storage, waits for it, or lies in it. */
+    /** Whether the page has tag storage, waits for it, or lies in it. */
     boolean usesTagStorage() {
         Pfn frame = frame();
         boolean waits = pte() instanceof Pte.Present entry && entry.waits();
         return waits || (frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null));
     }
 
-    /** The PTEs of the page's aligned block map one folio in order and alike, so that they can be folded. */
+    /** Whether the PTEs of the page's contpte block map one folio in order, with equal attributes. */
     boolean isInWholeBlock() {
         int size = m.bounds().contPtes();
         Va start = Va.of(va.index() / size * size);
@@ -119,7 +124,7 @@ record UserPage(Machine m, MmId mm, Va va) {
                                 && entry.unmarked().equals(first.unmarked().withPage(frames.get(i))));
     }
 
-    /** fork copies the PTE next, or another process shares the frame or the slot. */
+    /** Whether fork copies the PTE next, or another process shares the frame or the slot. */
     boolean isForked() {
         if (space().call() instanceof Call.Forking call && call.next().equals(va)) {
             return true;
@@ -156,8 +161,8 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * munmap or {@code MADV_DONTNEED} clears the PTE next, or the next step can punch a hole or unmap a locked VMA
-     * there.
+     * Whether munmap or {@code MADV_DONTNEED} clears the PTE next, or the next step can punch a hole or unmap a locked
+     * VMA there.
      */
     boolean isZappedNext() {
         Offset offset = offset();
@@ -174,8 +179,8 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * Whether the frame and its buddy are isolated without a migration destination, as they are just before and just
-     * after a split.
+     * Whether the frame and its buddy (the other frame of its aligned pair) are isolated without a migration
+     * destination, as they are just before and just after a split.
      */
     boolean isIsolatedForSplit() {
         Pfn frame = frame();
@@ -189,7 +194,7 @@ record UserPage(Machine m, MmId mm, Va va) {
                 && m.folio(frame).to() == null;
     }
 
-    /** The page is a KSM page, or KSM tries it next and must notice its pin. */
+    /** Whether the page is a KSM page, or KSM tries it next and must notice its pin. */
     boolean isMerged() {
         return folioIs(Folio::ksm) || (isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null);
     }
@@ -214,7 +219,7 @@ record UserPage(Machine m, MmId mm, Va va) {
                 || m.bounds().order() == 0;
     }
 
-    /** The folio is lazyfree, or {@code MADV_FREE} can be applied in the next step. */
+    /** Whether the folio is lazyfree, or {@code MADV_FREE} can be applied in the next step. */
     boolean isFreedLazily() {
         return folioIs(Folio::lazyFree)
                 || new LazyFree.Mark(mm, va).guard(m) == null
@@ -231,7 +236,7 @@ record UserPage(Machine m, MmId mm, Va va) {
      * tags.
      */
     boolean isTraced() {
-        return new Ptrace.Peek(mm, va, 0).guard(m) == null
+        return new Ptrace.Peek(mm, va, /* granule= */ 0).guard(m) == null
                 || !m.stored(mm, va).tags().equals(m.zeroContent().tags());
     }
 }

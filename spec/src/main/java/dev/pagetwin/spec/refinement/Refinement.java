@@ -81,7 +81,7 @@ public final class Refinement {
         return op instanceof SavesTags save ? save.withTagalloc(failing) : op;
     }
 
-    /** The promise that a design breaks with a result that {@link #outcome} does not give. */
+    /** The promise that a design has broken if its result differs from the one that {@link #outcome} gives. */
     public static DesignPromise brokenBy(Result designResult) {
         return designResult.equals(NO_MEMORY) ? DesignPromise.SAVES : DesignPromise.RESULTS;
     }
@@ -163,7 +163,10 @@ public final class Refinement {
         return out;
     }
 
-    /** Whether a design's choices can make an operation impossible, as tagging every page does to a KSM merge. */
+    /**
+     * Whether a correct design may never get to run this operation. For example, KSM does not merge tagged pages, so it
+     * never merges under a design that tags every page.
+     */
     public static boolean mayNeverRun(String operation) {
         return Set.of("mprotect.clear-tags", "tag-init", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
                 .contains(operation);
@@ -172,7 +175,7 @@ public final class Refinement {
     // ---- properties that describe the mechanism
 
     /**
-     * Whether a step that violates an invariant or monitor departs only from arm64's mechanism.
+     * Whether a design is allowed to violate a property, because the violation only shows that it works unlike arm64.
      *
      * @param property the name of what is violated
      * @param after the design's state after the step
@@ -198,6 +201,7 @@ public final class Refinement {
                         && events.indexOf(new HardwareEvent.TagsWritten(flag.page())) > events.indexOf(flag));
     }
 
+    /** Whether the invariant of this name holds in the state. */
     private static boolean holds(String name, Machine m, Accounting counters) {
         Checks checks = new Checks();
         Invariants.ALL.stream()
@@ -232,6 +236,7 @@ public final class Refinement {
         return out;
     }
 
+    /** Whether the slot's page is in the swap cache, or a swap-in that bypasses the cache is reading it. */
     private static boolean inTransit(Machine m, SlotId slot) {
         return m.cachedAt(slot) != null || m.claimed(slot);
     }

@@ -24,6 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
  */
 public class LargeSwapIn extends KernelPath {
+    /** The ordinary swap-in path, for one page. */
     private final SwapIn swapIn;
 
     public LargeSwapIn(Core k) {
@@ -101,19 +102,22 @@ public class LargeSwapIn extends KernelPath {
     private @Nullable Rejection slotsGuard(int mm, int order, boolean bypass) {
         @SlotNo int slot = k.calls.slot(mm);
         int first = slot - indexInFolio(slot, order);
-        Rejection rejection = null;
-        for (int i = 0; rejection == null && i < 1 << order; i++) {
-            boolean exists = first + i < k.geometry.slots();
-            if (exists && !bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
+        for (int i = 0; i < 1 << order; i++) {
+            if (first + i >= k.geometry.slots()) {
+                return Rejection.SLOT_UNUSED;
+            }
+            if (!bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
                 return Rejection.FILE_BACKED;
             }
-            rejection = exists ? k.guards.canReadSlot(Ids.slot(first + i)) : Rejection.SLOT_UNUSED;
+            Rejection rejection = k.guards.canReadSlot(Ids.slot(first + i));
+            if (rejection != null) {
+                return rejection;
+            }
         }
-        boolean mustUseSwapCache = rejection == null && bypass && !swapIn.bypassesSwapCache(k.calls.slot(mm));
-        return mustUseSwapCache ? Rejection.NO_BYPASS : rejection;
+        return bypass && !swapIn.bypassesSwapCache(slot) ? Rejection.NO_BYPASS : null;
     }
 
-    /** {@code swapcache_prepare} of all slots that are read. */
+    /** {@code swapcache_prepare}: claims the slots for a read that bypasses the swap cache. */
     private void claim(@SlotNo int first, int slots) {
         for (int i = 0; i < slots; i++) {
             k.swap.setHasCache(Ids.slot(first + i));
@@ -187,7 +191,10 @@ public class LargeSwapIn extends KernelPath {
         return null;
     }
 
-    /** Rechecks {@code can_swapin_thp}: one VMA, consecutive slots and equal exclusive bits. */
+    /**
+     * Whether the PTEs from {@code first} are still swap entries of one VMA, for consecutive slots from {@code slot}
+     * and with equal exclusive bits ({@code can_swapin_thp}).
+     */
     protected boolean ptesSame(int mm, int first, int slot, int pages) {
         if (first < 0 || first + pages > k.geometry.vas()) {
             return false;
@@ -233,12 +240,12 @@ public class LargeSwapIn extends KernelPath {
         }
     }
 
-    /** {@code arch_swap_restore}, given the folio's first slot. */
+    /** {@code arch_swap_restore}: restores the tags of the whole folio, given its first slot. */
     protected void restore(@SlotNo int slot, @PfnNo int head) {
         k.mapping.swapRestore(slot, head);
     }
 
-    /** {@code swapcache_clear} of all slots that a bypass has claimed. */
+    /** {@code swapcache_clear}: releases the slots that {@link #claim} has claimed. */
     private void unclaim(@SlotNo int first, int slots) {
         for (int i = 0; i < slots; i++) {
             k.release.swapcacheClear(Ids.slot(first + i));

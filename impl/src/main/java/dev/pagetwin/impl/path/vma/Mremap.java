@@ -79,12 +79,14 @@ public class Mremap extends KernelPath {
             return Rejection.OUT_OF_RANGE;
         }
         // The pages that are kept must be one VMA. A private VMA (offset -1) can be compared a run at a time.
-        int first = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, Math.min(len, size)) : 1;
-        for (int i = va + first; i < va + Math.min(len, size); i++) {
+        int keptPages = Math.min(len, size);
+        int knownInVma = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
+        for (int i = va + knownInVma; i < va + keptPages; i++) {
             if (!inSameVma(mm, va, Ids.vpn(i))) {
                 return Rejection.SPANS_VMAS;
             }
         }
+        // Growing in place needs unmapped pages after the range.
         for (int i = va + len; inPlace && i < va + size; i++) {
             if (VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(i)))) {
                 return Rejection.ALREADY_MAPPED;
@@ -96,7 +98,11 @@ public class Mremap extends KernelPath {
     /** Whether {@code page} is in the same VMA as the earlier page {@code va}. */
     private boolean inSameVma(int mm, @VpnNo int va, @VpnNo int page) {
         int fileOffset = k.mms.offset(mm, va);
-        return k.mms.vma(mm, page) == k.mms.vma(mm, va) && (fileOffset < 0 || k.mms.offset(mm, page) == fileOffset + page - va);
+        if (k.mms.vma(mm, page) != k.mms.vma(mm, va)) {
+            return false;
+        }
+        boolean isPrivate = fileOffset < 0;
+        return isPrivate || k.mms.offset(mm, page) == fileOffset + (page - va);
     }
 
     /** Splits PMD mappings that cross a range boundary or would be misaligned at the destination. */
@@ -156,17 +162,17 @@ public class Mremap extends KernelPath {
         int from = k.calls.va(mm);
         int to = k.calls.to(mm);
         int size = k.calls.size(mm);
-        @VpnNo int at = k.mms.firstPopulated(mm, to, to + size - 1);
-        @VpnNo int tail = k.mms.firstPopulated(mm, from + size, from + k.calls.len(mm) - 1);
-        boolean tailFirst = at == Ids.NO_VPN || (tail != Ids.NO_VPN && tail < at);
-        return tailFirst ? tail : at;
+        @VpnNo int inDestination = k.mms.firstPopulated(mm, to, to + size - 1);
+        @VpnNo int inTail = k.mms.firstPopulated(mm, from + size, from + k.calls.len(mm) - 1);
+        boolean tailFirst = inDestination == Ids.NO_VPN || (inTail != Ids.NO_VPN && inTail < inDestination);
+        return tailFirst ? inTail : inDestination;
     }
 
     /** Creates the destination's VMA and starts to move PTEs, once nothing is left to zap. */
     public void startIfClear(int mm) {
         if (firstPopulatedToClear(mm) == Ids.NO_VPN) {
             @VpnNo int from = k.calls.va(mm);
-            addVmas(mm, k.calls.to(mm), k.calls.size(mm), from, 0);
+            addVmas(mm, k.calls.to(mm), k.calls.size(mm), from, /* distance= */ 0);
             proceed(mm, from);
         }
     }
@@ -235,7 +241,7 @@ public class Mremap extends KernelPath {
         }
     }
 
-    /** The first PTE from here to the last that has to be moved, or {@link Ids#NO_VPN}. */
+    /** The first PTE from {@code from} to {@code last} that has to be moved, or {@link Ids#NO_VPN}. */
     protected @VpnNo int nextToMove(int mm, int from, @VpnNo int last) {
         return k.mms.firstPopulated(mm, from, last);
     }

@@ -182,6 +182,7 @@ public final class Batch {
             return Outcome.ok(out);
         }
 
+        /** Whether MADV_FREE takes effect. If not, the call still succeeds. */
         private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
             boolean mustStayInSwapCache = folio.cached() && (folio.locked() || !Release.canFreeSwap(m, page));
@@ -233,6 +234,7 @@ public final class Batch {
             Machine out = PmdMappings.split(m, mm, va);
             for (Va address : batch) {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
+                // An address has no VMA if a munmap in progress has yet to zap its PTE.
                 ZapReason reason = m.mm(mm).vmas().has(address) ? ZapReason.DONTNEED : ZapReason.MUNMAP;
                 Mm space = resetExpectedContent(out, out.mm(mm), address, reason);
                 out = out.withMm(mm, space.withoutPte(address));

@@ -53,7 +53,7 @@ public record Mremap(
             return OVERLAPS;
         }
         if (to == null && size <= len) {
-            return null;
+            return null; // Shrinking in place is a munmap, which may span several VMAs.
         }
         Vma vma = m.mm(mm).vmas().at(va);
         if (vma.offset() != null && !m.bounds().inFile(vma.offset(), size)) {
@@ -92,7 +92,10 @@ public record Mremap(
         return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, len));
     }
 
-    /** Removes the VMAs of the destination and the tail. Their expected content (ghost) goes with their PTEs. */
+    /**
+     * Removes the VMAs of the destination and the tail. The <em>ghost</em>, the content that the process expects at an
+     * address, is removed here if the page has no PTE, and otherwise when its PTE is zapped.
+     */
     private Machine beginMove(Machine m, Moving call) {
         Machine afterSplit = splitPmds(m, call);
         Mm space = afterSplit.mm(mm);

@@ -32,9 +32,13 @@ import java.util.List;
  * {@code ChosenRun} leave it as it is and build a copy, which lets {@link NearestFailure} branch from it.
  */
 final class ChosenRun {
+    /** What the command line has opened: the design (the mechanism under test) and the size of the machine. */
     private final Opening opening;
+
+    /** The steps so far, and the state of the specification and the design after them. */
     private final LiveRun run;
 
+    /** Starts a run without steps. {@code compare} says how closely the design must match the specification. */
     ChosenRun(Opening opening, Compare compare) {
         this.opening = opening;
         this.run = opening.boot(compare);
@@ -76,10 +80,10 @@ final class ChosenRun {
             return;
         }
         chooseStep(line, near);
-        }
+    }
 
-        /** Takes a typed step, or explains why it is not possible. */
-        private void chooseStep(String line, Surroundings near) {
+    /** Takes a typed step, or explains why it is not possible. */
+    private void chooseStep(String line, Surroundings near) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
         List<String> arguments =
@@ -104,7 +108,7 @@ final class ChosenRun {
         }
         Finish.in(run, op -> true);
         requireWithinLimit();
-        }
+    }
 
     private Op parseStep(String text) {
         try {
@@ -133,9 +137,13 @@ final class ChosenRun {
 
     /** Returns a copy with the {@link Cleanup} appended, whose steps read every page back and free everything. */
     ChosenRun ended() {
-        ChosenRun ended = upTo(run.ops().size());
+        ChosenRun ended = copy();
         Cleanup.end(ended.run);
         return ended;
+    }
+
+    private ChosenRun copy() {
+        return upTo(run.ops().size());
     }
 
     /** A copy with the first steps of this run. */
@@ -147,12 +155,12 @@ final class ChosenRun {
 
     /** Returns a copy in which every kernel call in progress has been completed, except a swapoff. */
     ChosenRun withCallsFinished() {
-        ChosenRun copy = upTo(run.ops().size());
+        ChosenRun copy = copy();
         Cleanup.of(copy.run).finishCalls();
         return copy;
     }
 
-    /** The steps of a move on the specification. Empty if it is not possible now. */
+    /** The steps that a move would take on the specification. Empty if the move is not possible now. */
     List<Op> stepsOf(Moves.Move move) {
         try {
             return move.steps(machine());
@@ -163,7 +171,7 @@ final class ChosenRun {
 
     /** A copy with one more move. */
     ChosenRun then(Moves.Move move) {
-        ChosenRun copy = upTo(run.ops().size());
+        ChosenRun copy = copy();
         try {
             move.makeIn(copy.run);
         } catch (BadInput stuck) {
@@ -222,7 +230,8 @@ final class ChosenRun {
      */
     RecordedRun recording() {
         RecordedRun recording = RecordedRun.of(opening.bounds(), opening.design(), compare(), ops());
-        if (recording.lastStep() != run.ops().size() || (recording.divergence() != null) != hasFailed()) {
+        boolean failedAgain = recording.divergence() != null;
+        if (recording.lastStep() != run.ops().size() || failedAgain != hasFailed()) {
             throw opening.design().notRepeated();
         }
         return recording;
