@@ -46,7 +46,8 @@ import picocli.CommandLine.Parameters;
  * faulty variant of the implementation. For each one, the command runs a random search and shrinks the counterexample.
  * A bug that is found counts as a passed test.
  *
- * <p>With {@code --bless}, the results also update the counterexamples in the repository; see {@link Bless}.
+ * <p>With {@code --bless}, the results also replace (<em>bless</em>) the counterexamples in the repository; see
+ * {@link Bless}.
  */
 @CommandLine.Command(
         name = "hunt",
@@ -94,6 +95,7 @@ final class HuntCommand extends Command {
     @Mixin
     private Reports reports = new Reports();
 
+    /** Samples of the steps taken over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
     /** One result for each bug that has been searched for so far. */
     private final List<TestResult> tests = new ArrayList<>();
@@ -109,9 +111,10 @@ final class HuntCommand extends Command {
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
         return reports.run(
-                this, budgetOptions.budget(), seedOptions.seed(), null, out, context -> hunt(bugs, context.progress()));
+                this, budgetOptions.budget(), seedOptions.seed(), /* threads= */ null, out, context -> hunt(bugs, context.progress()));
     }
 
+    /** Searches for each bug in turn. After Ctrl-C, the remaining bugs are reported as interrupted. */
     private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
         Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
@@ -140,6 +143,7 @@ final class HuntCommand extends Command {
                 lastLine -> RunPages.of(report, links, throughput).html(lastLine));
     }
 
+    /** The bugs that the command line selects. */
     private List<SeededBug> bugs() {
         boolean hasNames = !names.isEmpty();
         // Exactly one of the two must be given.
@@ -217,6 +221,7 @@ final class HuntCommand extends Command {
             if (shrinkingWasInterrupted) {
                 return "not blessed: interrupted";
             }
+            // If the write fails, tryWrite reports the error and the status keeps its first value.
             AtomicReference<String> status = new AtomicReference<>("not written");
             root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
             return status.get();

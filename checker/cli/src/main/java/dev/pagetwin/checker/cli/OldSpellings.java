@@ -87,6 +87,7 @@ final class OldSpellings {
                 .toList();
     }
 
+    /** Whether the word at this index is neither an option nor an option's value. */
     private static boolean isOperand(List<String> args, int index) {
         String previous = index == 0 ? "" : args.get(index - 1);
         boolean isValue = previous.matches("--.+") && !FLAGS.matcher(previous).matches();
@@ -100,6 +101,7 @@ final class OldSpellings {
      * @param commands the commands that the parser has for these arguments
      */
     static @Nullable String error(List<String> args, Set<String> commands) {
+        // The command is the first operand.
         int index = IntStream.range(0, args.size())
                 .filter(i -> isOperand(args, i))
                 .findFirst()
@@ -120,9 +122,9 @@ final class OldSpellings {
         if (current.equals(args)) {
             return null;
         }
-        String removed =
+        String explanation =
                 args.contains("--trace") ? "--trace was removed in version 4.0" : "this has moved in version 4.0";
-        return removed + "; run: pagetwin "
+        return explanation + "; run: pagetwin "
                 + current.stream().map(OldSpellings::quoted).collect(Collectors.joining(" "));
     }
 

@@ -141,7 +141,7 @@ final class ReviewCommand extends Command {
                     policies.seed(),
                     reporter,
                     stop(),
-                    (workload, soFar) -> show(new PoliciesReport(soFar).lines(workload, paint()), reporter)));
+                    (workload, resultsSoFar) -> show(new PoliciesReport(resultsSoFar).lines(workload, paint()), reporter)));
             show(report.legend(paint()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());
@@ -187,16 +187,17 @@ final class ReviewCommand extends Command {
             proposals.add(
                     answers.answerAll(review, design, (concern, answer) -> show(concern.question(), answer, reporter)));
         }
-        List<List<Answer>> others = new ArrayList<>();
+        List<List<Answer>> alternatives = new ArrayList<>();
         for (Design design : review.others()) {
             showUnlessInterrupted(
                     List.of("", paint().strong(design.name() + ", in the presets of these questions:")), reporter);
-            others.add(answers.checkAlternative(
+            alternatives.add(answers.checkAlternative(
                     review, design, answer -> show(answer.preset().name(), answer, reporter)));
         }
-        return new ReviewReport(review, series, proposals, others, stop().requested());
+        return new ReviewReport(review, series, proposals, alternatives, stop().requested());
     }
 
+    /** Prints the answer to one question, or the result for one preset. */
     private void show(String subject, Answer answer, ProgressReporter reporter) {
         // A search that Ctrl-C cut short has no answer to print. The verdict line counts such questions.
         if (!stop().requested() || answer.counterexample() != null || answer.complete()) {

@@ -41,6 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class Answers {
     private static final long SEED = 1;
+
+    /** The budget of a random search for one bug. */
     private static final long RANDOM_STEPS = 5_000_000;
 
     private final Function<Question, ExplorationResult> explorer;
@@ -102,9 +104,13 @@ public final class Answers {
             Answer answer = replayed.get(concern);
             if (answer == null) {
                 SeededBug bug = bugToFind(review, concern, design);
-                answer = bug == null
-                        ? searchForAnyFailure(concern.asPosted() ? design : review.rest(), concern.preset())
-                        : searchForBug(bug);
+                if (bug != null) {
+                    answer = searchForBug(bug);
+                } else {
+                    // If the series' known bugs would get in the way, search a version in which they are fixed.
+                    Design searched = concern.asPosted() ? design : review.rest();
+                    answer = searchForAnyFailure(searched, concern.preset());
+                }
                 listener.accept(concern, answer);
             }
             answers.add(answer);
@@ -185,7 +191,10 @@ public final class Answers {
         return answersByDesignAndPreset.computeIfAbsent(new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), null));
     }
 
-    /** Finds user-visible failures by random testing. Exhaustive search stops earlier, at the first state mismatch. */
+    /**
+     * Searches at random for a bug whose harm must be visible to a program. An exhaustive search cannot show that harm,
+     * because it stops at the first difference in internal state.
+     */
     private Answer searchAtRandom(SeededBug bug) {
         Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
@@ -196,6 +205,7 @@ public final class Answers {
                 caught.counterexample());
     }
 
+    /** The parameters of an exhaustive search of a design in the preset of this name. */
     private static Question question(Design design, String name) {
         return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
@@ -216,6 +226,7 @@ public final class Answers {
         return new Answer(design, preset, explored.outcome().distinct(), whyIncomplete(explored), cex);
     }
 
+    /** Why a search proves nothing, or null if it has covered every state. */
     private static @Nullable String whyIncomplete(ExplorationResult explored) {
         if (!explored.isExhausted()) {
             return "the search ended early";

@@ -68,6 +68,7 @@ public class Shmem extends KernelPath {
 
     // ---- faults
 
+    /** Requires that a fault may begin at the address, and that its VMA is shared and readable. */
     private @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginFault(mm, va);
         if (rejection != null) {
@@ -90,7 +91,7 @@ public class Shmem extends KernelPath {
         k.frames.get(pfn);
         k.mapping.map(mm, va, entry(mm, va, pfn, write));
         if (write) {
-            // fault_dirty_shared_page.
+            // As fault_dirty_shared_page does, a write fault dirties the folio as well as the PTE.
             k.frames.setDirty(pfn, true);
         }
         return ResultCode.OK;
@@ -185,7 +186,10 @@ public class Shmem extends KernelPath {
         return k.frames.writeback(pfn) ? Rejection.UNDER_WRITEBACK : null;
     }
 
-    /** {@code shmem_confirm_swap}, and whether the page is still in the swap cache for the slot. */
+    /**
+     * Whether the file still has the swap entry ({@code shmem_confirm_swap}), and the page is still in the swap cache
+     * for its slot.
+     */
     protected boolean unchanged(int off, @SlotNo int slot, @PfnNo int pfn) {
         return k.cache.slot(off) == slot && k.frames.slot(pfn) == slot;
     }
@@ -204,7 +208,7 @@ public class Shmem extends KernelPath {
         k.arch.shmemSwapIn(off, slot, pfn);
     }
 
-    /** {@code shmem_add_to_page_cache}: the page cache holds the page. */
+    /** {@code shmem_add_to_page_cache}: inserts the page at the offset, with a reference for the page cache. */
     protected void addToPageCache(int off, @PfnNo int pfn) {
         k.frames.get(pfn);
         k.cache.insert(off, pfn);
@@ -234,6 +238,7 @@ public class Shmem extends KernelPath {
         return ResultCode.OK;
     }
 
+    /** Swaps one entry in for swapoff, in the same way as a fault does. */
     protected void unuseEntry(int off, @SlotNo int slot, @PfnNo int pfn) {
         moveToPageCache(off, slot, pfn);
     }

@@ -48,7 +48,7 @@ public class Mprotect extends KernelPath {
         return n;
     }
 
-    /** The new attributes of a VMA; {@code VM_MTE} is sticky. */
+    /** The new flags of a VMA. Once {@code VM_MTE} is set, mprotect cannot clear it. */
     protected byte changed(byte vma, Prot prot, boolean mte) {
         return VmaFlags.changed(vma, prot, mte || VmaFlags.mte(vma));
     }
@@ -100,7 +100,7 @@ public class Mprotect extends KernelPath {
         k.mms.setPte(mm, va, shared ? PteCodec.migrationShared(pte) : PteCodec.migrationReadOnly(pte));
     }
 
-    /** The zero page's tags are valid for every PTE, so there is nothing to clear first. */
+    /** The new PTE for a mapping of the zero page. That page's tags are always valid, so none need clearing first. */
     protected long changedZero(long pte, byte vma) {
         return PteCodec.zero(VmaFlags.prot(vma).readable(), VmaFlags.mte(vma));
     }
@@ -180,10 +180,11 @@ public class Mprotect extends KernelPath {
         long target = newPte(mm);
         long old = PteCodec.NONE;
         if (target != PteCodec.NONE) {
-            // Hardware may have marked the PTE since it was read.
+            // Hardware may have made the PTE young or dirty since it was read.
             old = k.mms.tables().modifyProtStart(mm, va, 1);
             target = PteCodec.withFlagsOf(target, old);
         }
+        // A target of NONE means that the PTE maps no ordinary page.
         if (k.calls.sawUntagged(mm)) {
             resumeTagInit(mm, va, old, target);
         } else if (target != PteCodec.NONE) {

@@ -68,7 +68,7 @@ public final class DesignOptions {
         return List.copyOf(names);
     }
 
-    /** The name of the only design; by default, of the reference. */
+    /** The single value of {@code --design}, or the name of the reference implementation if there is none. */
     private String name() {
         if (names.size() > 1) {
             throw new BadInput("--design: is given " + names.size() + " times, but this command takes one design");
@@ -209,8 +209,9 @@ public final class DesignOptions {
     }
 
     /**
-     * Runs the files once on a user's class before it is loaded for the real run. This is for debugging: loading calls
-     * the hooks thousands of times, and a breakpoint should first be hit by a file's steps. See {@link Rehearsal}.
+     * Replays these step files once on a user's design, before the design is loaded for the real run. This helps a user
+     * who debugs the design: loading calls its hooks thousands of times, and would otherwise hit a breakpoint before
+     * the steps of interest do. See {@link Rehearsal}.
      */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && Designs.named(name()) == null) {

@@ -71,6 +71,8 @@ public final class Reports {
     private static final class EarlyVerdict implements Progress {
         private final ProgressReporter display;
         private final PrintWriter err;
+
+        /** Whether an early verdict has been printed. */
         private boolean printed;
 
         EarlyVerdict(ProgressReporter display, PrintWriter err) {
@@ -106,8 +108,11 @@ public final class Reports {
     }
 
     /**
-     * Runs the work, reports its results and returns the exit code. {@code out} is null if it writes no files.
+     * Runs the work, reports its results and returns the exit code.
      *
+     * @param budget how long the work may search
+     * @param threads the value of {@code --threads}, or null for the default
+     * @param out the directory for the work's files, or null if it writes none
      * @throws BadInput if an output is not writable, the baseline is unusable, or, without {@code --bisect}, the work
      *     rejects its input
      * @throws Unsupported if the work meets a limit of pagetwin, without {@code --bisect}
@@ -148,6 +153,7 @@ public final class Reports {
             if (!bisect) {
                 throw e;
             }
+            // Under git bisect, a commit that cannot be tested is skipped.
             String.valueOf(e.getMessage())
                     .lines()
                     .forEach(line -> command.err().println("pagetwin: " + Output.oneLine(line)));
@@ -188,6 +194,7 @@ public final class Reports {
         }
     }
 
+    /** Writes each report file that an option asks for. */
     private void write(RunReport report, RunContext context) {
         String suite = "pagetwin " + report.command();
         List<TestResult> tests = report.result().tests();
@@ -205,14 +212,15 @@ public final class Reports {
         }
     }
 
+    /** Writes this run's failures to the file of {@code --baseline}, if that did not exist before. */
     private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
         if (file != null && context.baseline().recording() && context.tryWrite(() -> Baseline.write(file, result))) {
-
             command.err().println(file + ": new baseline written; every failure of this run counts as known");
         }
     }
 
+    /** Prints the result: as JSON, or as a list of tests or a summary, followed by the verdict line. */
     private void print(Command command, RunReport report) {
         if (json) {
             command.printJson(report.json());
