@@ -38,6 +38,8 @@ import java.util.stream.IntStream;
  *   <li>A <em>plain</em> transition has no injected failure.
  *   <li>An <em>idle</em> transition makes no call of its own. It stands for the many calls that build its state and
  *       read the pages back.
+ *   <li>A {@link Move} is a call whose pages are given relative to the folio under test.
+ *   <li>A <em>step</em> is the unit in which the {@link SearchBudget} measures work.
  *   <li>A <em>value</em> is one property of a start state, such as {@code folio=pmd}; see {@link Dimension}.
  *   <li>A <em>private</em> failure may be a security bug, so no report may name the calls that lead to it.
  * </ul>
@@ -46,7 +48,10 @@ public final class Corpus {
     /** Once this many transitions are kept, a further one is kept only if it fails or differs from the base. */
     private static final int MAX_KEPT_TRANSITIONS = 300_000;
 
-    /** Added to the rank of an idle transition. It covers many calls, so a new path is easy for it and says little. */
+    /**
+     * Added to the {@link Entry#rank} of an idle transition. Such a transition covers many calls, so it finds a new
+     * path easily, and that says little.
+     */
     private static final int IDLE_RANK_PENALTY = 2;
 
     /** How near a transition has come to the patch. */
@@ -55,6 +60,7 @@ public final class Corpus {
         HIT,
         /** The call entered a changed function. */
         NEAR,
+        /** The call entered no changed function. */
         FAR
     }
 
@@ -74,8 +80,10 @@ public final class Corpus {
     private record PathKey(int path, boolean differs, boolean idle, boolean injected) {}
 
     private final Kernels kernels;
+    /** Whether the search only builds an {@link Index}. */
     private final boolean indexing;
     private final StartStates validStartStates;
+    /** The coverage and the statistics of all jobs so far. */
     private final JobResult total = JobResult.empty();
 
     /** The transitions for the report, each keyed by its state followed by its move. */
@@ -85,6 +93,7 @@ public final class Corpus {
     private final Set<State> failedPrivately = new HashSet<>();
 
     private final List<Entry> entries = new ArrayList<>();
+    /** For each path, the calls and states with which it has been taken. */
     private final Map<PathKey, PathHistory> paths = new HashMap<>();
 
     /** The names of the observables, such as counters, in which the kernel has differed from the base so far. */
@@ -93,6 +102,7 @@ public final class Corpus {
     /** The instructions that the calls at each distance have run. */
     private final Map<Distance, BitSet> codeByDistance = new EnumMap<>(Distance.class);
 
+    /** For each call, without its process and pages: the nearest that it has come to the patch. */
     private final Map<Call, Distance> nearestDistanceByCall = new HashMap<>();
 
     /** For each value, by its id: how many calls that can reach the patch were made in a state with that value. */
@@ -101,19 +111,24 @@ public final class Corpus {
     /** For each path: how many of the calls in {@link #callsByValue} took that path. */
     private final Map<Integer, int[]> callsByPathAndValue = new HashMap<>();
 
+    /** The instructions of the changed functions that calls have run. */
     private final BitSet codeInChangedFunctions = new BitSet();
 
     /** The changed instructions that plain transitions have run, not counting idle ones. */
     private final BitSet changedCodeRunPlainly = new BitSet();
 
+    /** The states in which a race has passed. */
     private final Set<State> racedStates = new HashSet<>();
     private final DifferingStates differingStates = new DifferingStates();
 
     /** The steps of budget that were spent when a plain call last took a new path through the patch. */
     private long stepsAtLastNewPath;
 
+    /** Whether a transition that is not idle has come {@code NEAR} the patch or has {@code HIT} it. */
     private boolean enteredChangedFunction;
+    /** See {@link #plainCallRanPatch()}. */
     private boolean plainCallRanPatch;
+    /** See {@link #changesBehaviour()}. */
     private boolean changesBehaviour;
 
     /**
@@ -162,6 +177,7 @@ public final class Corpus {
         result.transitions().forEach(tested -> add(tested.transition(), tested.code()));
     }
 
+    /** Learns from one transition, whose call ran the instructions {@code executed}. A novel one becomes an entry. */
     private void add(Transition transition, Code executed) {
         keepForReport(transition);
         if (transition.failed()) {
@@ -170,7 +186,8 @@ public final class Corpus {
         Distance distance = distanceOf(transition);
         recordReach(transition, distance, executed);
         countValues(transition, distance);
-        boolean newCode = executed.addTo(codeByDistance.computeIfAbsent(distance, absent -> new BitSet()));
+        BitSet knownCode = codeByDistance.computeIfAbsent(distance, absent -> new BitSet());
+        boolean newCode = executed.addTo(knownCode);
         Set<Novelty> novelties = recordNovelties(transition, executed, newCode);
         if (!novelties.isEmpty()) {
             int rank = Collections.min(novelties).ordinal() + (transition.idle() ? IDLE_RANK_PENALTY : 0);
@@ -178,7 +195,10 @@ public final class Corpus {
         }
     }
 
-    /** Stores a transition. If the same move was made in the same state before, the result that says more is kept. */
+    /**
+     * Stores a transition. If the same move was made in the same state before, the one whose {@link Result} comes later
+     * in that enum is kept.
+     */
     private void keepForReport(Transition transition) {
         if (transition.result() == Result.FAILED_PRIVATELY) {
             failedPrivately.add(transition.after());
@@ -195,7 +215,11 @@ public final class Corpus {
         if (transition.ranPatch() || transition.hasDifferences() || !kernels.hasChangedCode()) {
             return Distance.HIT;
         }
-        return transition.reach().context() != 0 ? Distance.NEAR : Distance.FAR;
+        return entersChangedFunction(transition) ? Distance.NEAR : Distance.FAR;
+    }
+
+    private static boolean entersChangedFunction(Transition transition) {
+        return transition.reach().context() != 0;
     }
 
     /** Updates what is known about how near calls have come to the patch. */
@@ -213,6 +237,7 @@ public final class Corpus {
 
     /** Collects the counts for {@link #chanceToKeepPath}. */
     private void countValues(Transition transition, Distance distance) {
+        // A kind of call that has never come near the patch says nothing about which states lead there.
         if (transition.idle() || distance(transition.move()) == Distance.FAR) {
             return;
         }
@@ -232,7 +257,7 @@ public final class Corpus {
      */
     private Set<Novelty> recordNovelties(Transition transition, Code executed, boolean newCode) {
         Reach reach = transition.reach();
-        if (reach.context() == 0 && !transition.ranPatch() && !transition.hasDifferences()) {
+        if (!entersChangedFunction(transition) && !transition.ranPatch() && !transition.hasDifferences()) {
             return newCode ? Set.of(Novelty.NEW_PATH) : Set.of();
         }
         PathKey key = new PathKey(
@@ -242,9 +267,11 @@ public final class Corpus {
                 transition.move().injected());
         Set<Novelty> novelties =
                 paths.computeIfAbsent(key, absent -> new PathHistory()).add(transition);
-        if (novelties.contains(Novelty.NEW_PATH) && transition.ranPatch() && !transition.idle() && transition.plain()) {
+        boolean isPlainCallThroughPatch = transition.ranPatch() && !transition.idle() && transition.plain();
+        if (isPlainCallThroughPatch && novelties.contains(Novelty.NEW_PATH)) {
             stepsAtLastNewPath = total.steps();
         }
+        // The first difference in an observable, and new code in a changed function, are worth as much as a new path.
         for (Behaviour.Difference difference : transition.differences()) {
             if (differingObservables.add(difference.observable().name())) {
                 novelties.add(Novelty.NEW_PATH);
@@ -252,8 +279,8 @@ public final class Corpus {
             }
         }
         if (newCode) {
-            boolean nearPatch = executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
-            novelties.add(nearPatch ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
+            boolean isNewInChangedFunction = executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
+            novelties.add(isNewInChangedFunction ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return novelties;
     }
@@ -283,7 +310,8 @@ public final class Corpus {
         if (!enteredChangedFunction || !eachChangedFunctionRan()) {
             return Distance.FAR;
         }
-        return kernels.patch().changed().missingIn(changedCodeRunPlainly) > 0 ? Distance.NEAR : Distance.HIT;
+        boolean someChangedCodeHasNotRun = kernels.patch().changed().missingIn(changedCodeRunPlainly) > 0;
+        return someChangedCodeHasNotRun ? Distance.NEAR : Distance.HIT;
     }
 
     private boolean eachChangedFunctionRan() {
@@ -306,14 +334,18 @@ public final class Corpus {
      * Estimates the chance that a transition still takes its path if its start state gets the value {@code other}. The
      * estimate is the rate at which calls took the path with that value, divided by the rate with the transition's own
      * value of the same dimension. It may exceed 1.
+     *
+     * <p>For example, if 80 % of the calls with {@code folio=pmd} took the path, and 20 % of those with another folio,
+     * the chance for that other folio is about 0.25.
      */
     public double chanceToKeepPath(Transition transition, Dimension.Value other) {
         int[] callsOnPath = callsOnPathOf(transition);
         int ownId = transition.from().start().values().get(other.dimension()).id();
         // The added constants make the estimate 1 for a value that has not been tried.
         double rateWithOwnValue = (callsOnPath[ownId] + 1.0) / (callsByValue[ownId] + 1);
-        double expected = callsByValue[other.id()] * rateWithOwnValue;
-        return (callsOnPath[other.id()] + 0.5) / (expected + 0.5);
+        double expectedWithOther = callsByValue[other.id()] * rateWithOwnValue;
+        int observedWithOther = callsOnPath[other.id()];
+        return (observedWithOther + 0.5) / (expectedWithOther + 0.5);
     }
 
     /** Returns the counts, by value id, of the calls that took the same path as a transition. */
@@ -341,7 +373,10 @@ public final class Corpus {
         return 3 * stepsAtLastNewPath > 2 * total.steps();
     }
 
-    /** Whether the calls that lead to a state may show a security bug. */
+    /**
+     * Whether the calls that lead to a state may show a security bug: it, or a state on the way to it, follows a
+     * private failure.
+     */
     public boolean isPrivate(State state) {
         return IntStream.rangeClosed(0, state.depth()).mapToObj(state::at).anyMatch(failedPrivately::contains);
     }

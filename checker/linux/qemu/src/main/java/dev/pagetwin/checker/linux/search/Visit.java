@@ -38,7 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>In this class, {@code ours} is an outcome on the kernel under test, and {@code theirs} one on the base. An outcome
  * is <em>paused</em> if its program ran to its end and can be continued. An <em>idle</em> move makes no call of its
- * own, and tests only the calls that build the state and read it back.
+ * own, and tests only the calls that build the state and read it back. A <em>plain</em> move has no injected failure.
+ * A <em>step</em> is the unit in which the {@link SearchBudget} measures work.
  */
 public final class Visit {
     /** The checks that follow a call. The TLB rules and the invariants judge the call itself in any case. */
@@ -78,17 +79,20 @@ public final class Visit {
                 if (!worker.result().failures().isEmpty() && worker.hasSpent(steps)) {
                     return;
                 }
-                visit(worker, plans.get(i), steps / plans.size() * (i + 1));
+                long stepsPerPlan = steps / plans.size();
+                visit(worker, plans.get(i), stepsPerPlan * (i + 1));
             }
         }
 
+        /** Makes the moves of a plan, until the job as a whole has spent {@code stepLimit} steps. */
         private static void visit(Worker worker, Plan plan, long stepLimit) {
             Visit visit = enter(worker, plan.state);
             if (visit == null) {
                 return;
             }
             for (Move move : plan.moves) {
-                if (visit.make(move, plan.checks) != null && worker.hasSpent(stepLimit)) {
+                boolean wasMade = visit.make(move, plan.checks) != null;
+                if (wasMade && worker.hasSpent(stepLimit)) {
                     return;
                 }
             }
@@ -103,13 +107,18 @@ public final class Visit {
      */
     private record MadeCall(Transition transition, AddressSpace after, Outcome outcome, Code code) {}
 
+    /** Stands for the {@link AddressSpace#key} of a state where no caller needs it. */
+    private static final String NO_KEY = "";
+
     private final Worker worker;
     private final State state;
+    /** The state as the specification predicts it, which gives each move its addresses. */
     private final AddressSpace space;
 
     /** The calls that build the state. The snapshot is taken after them. */
     private final Program stateProgram;
 
+    /** The calls made in this visit. Two moves may come to the same call, which is then made only once. */
     private final Set<Call> callsMade = new HashSet<>();
 
     private Visit(Worker worker, State state, AddressSpace space) {
@@ -130,11 +139,12 @@ public final class Visit {
         if (ours.paused()) {
             return visit;
         }
+        // The state could not be built. An idle transition records how that ended.
         Subject base = worker.base();
         Result result = visit.judge(ours, base == null ? null : base.enter(visit.stateProgram));
         Program program = space.program(List.of(Move.IDLE.call()));
         Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of());
-        visit.add(ended, Code.NONE, "");
+        visit.add(ended, Code.NONE, NO_KEY);
         return null;
     }
 
@@ -162,6 +172,7 @@ public final class Visit {
         if (base != null && checks.compares() && call.outcome.failure() == null) {
             return compare(transition, call.code, call.after, base);
         }
+        // If the patch deletes or replaces code, the path through that old code tells apart cases that now look alike.
         boolean needsPathOnBase = transition.ranPatch()
                 && !transition.idle()
                 && !worker.kernels().patch().old().isEmpty();
@@ -176,7 +187,7 @@ public final class Visit {
 
     /** Returns the calls so far, followed by those that report the states of the pages. */
     private static Program withObservation(AddressSpace after) {
-        return after.program(after.observation(false));
+        return after.program(after.observation(/* withCounters= */ false));
     }
 
     /**
@@ -185,7 +196,8 @@ public final class Visit {
      */
     private @Nullable MadeCall runCall(Move move) {
         Call call = space.place(move);
-        AddressSpace after = callsMade.add(call) ? space.then(List.of(call)) : null;
+        boolean isRepeat = !callsMade.add(call);
+        AddressSpace after = isRepeat ? null : space.then(List.of(call));
         if (after == null) {
             return null;
         }
@@ -196,13 +208,15 @@ public final class Visit {
         Trace.Completion completion = trace.completion(callNumber());
         boolean returnedWithoutInjection = completion != null && !completion.injected();
         if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection) {
+            // fail-nth is beyond the last place at which this call can fail.
             return null;
         }
+        // An idle move gets the code of the whole program, and any other move only that of its own call.
         Code code = idle ? trace.code() : trace.code(callNumber(), callNumber());
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
-        Transition transition =
-                new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
+        // MISSED_PATCH is only a placeholder. The caller sets the real result.
+        Transition transition = new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
         return new MadeCall(transition, after, outcome, code);
     }
 
@@ -214,7 +228,7 @@ public final class Visit {
         Outcome outcome = call.outcome;
         boolean mayRegress = Regression.possible(outcome, callNumber()) && ranChangedCode(outcome);
         Result result = judgeWithBaseIf(mayRegress, outcome);
-        add(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, "");
+        add(call.transition.with(result == Result.PASSED ? Result.MISSED_PATCH : result), call.code, NO_KEY);
         return outcome;
     }
 
@@ -229,6 +243,7 @@ public final class Visit {
         boolean observesPages = unjudged.idle() || base != null || needsKey;
         Program program = observesPages ? withObservation(call.after) : call.after.program();
         Outcome ours = call.outcome;
+        // The program of an idle move has included the read-back already.
         if (!unjudged.idle() && ours.paused()) {
             ours = worker.tested().resume(stateProgram, program.then(call.after.readBack()));
         }
@@ -256,7 +271,7 @@ public final class Visit {
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
         Transition transition =
                 new Transition(state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
-        add(transition, call.code, needsKey ? call.after.key(pages) : "");
+        add(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
         }
@@ -269,11 +284,16 @@ public final class Visit {
         return judge(ours, base == null ? null : base.run(stateProgram, ours.program()));
     }
 
-    /** Adds the call's path through the base's old code to a reach. */
+    /**
+     * Adds to a reach the call's path through the <em>old code</em>: the code of the base that the patch deletes or
+     * replaces.
+     *
+     * @param differs whether the call had another result or left other page states on the base
+     */
     private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
-        int index = callNumber();
-        return reach.withBase(
-                baseTrace.code(index, index).within(worker.kernels().patch().old()), baseTrace.branches(index, index), differs);
+        int number = callNumber();
+        Code oldCodeRun = baseTrace.code(number, number).within(worker.kernels().patch().old());
+        return reach.withBase(oldCodeRun, baseTrace.branches(number, number), differs);
     }
 
     /**
@@ -304,9 +324,12 @@ public final class Visit {
         return outcome.failures().stream().anyMatch(Failure::sensitive);
     }
 
-    /** The program on which two kernels are compared. */
+    /**
+     * Returns the program on which two kernels are compared: the calls so far, a report of pages and counters, and the
+     * read-back.
+     */
     public static Program comparisonProgram(AddressSpace after) {
-        return after.program(after.observation(true)).then(after.readBack());
+        return after.program(after.observation(/* withCounters= */ true)).then(after.readBack());
     }
 
     /** Makes a call again on both kernels with all observables, and adds its transition. */
@@ -344,13 +367,14 @@ public final class Visit {
         if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
             return;
         }
+        String keyOfBothStates = Digest.of(after.key(transition.pages()), baseView.visible().toString());
         worker.result()
                 .pageDifferences()
                 .add(new JobResult.PageDifference(
                         transition.after(),
                         differing,
                         List.copyOf(baseView.ofAnyPage()),
-                        Digest.of(after.key(transition.pages()), baseView.visible().toString()),
+                        keyOfBothStates,
                         transition.steps(),
                         transition.ranPatch()));
     }
@@ -364,6 +388,12 @@ public final class Visit {
         return worker.kernels().readAlike() ? facts : facts.visibleOnly();
     }
 
+    /**
+     * Adds a transition to the job's result.
+     *
+     * @param code the kernel code that its call ran
+     * @param key the digest of the state after the call, or {@link #NO_KEY}
+     */
     private void add(Transition transition, Code code, String key) {
         worker.result().transitions().add(new JobResult.TestedTransition(transition, code, key));
         if (transition.plain()) {

@@ -35,11 +35,13 @@ import java.util.stream.IntStream;
 /**
  * Runs a litmus test on one kernel, and holds its results, which are one {@link Column} of the report's table.
  *
- * <p>A race with {@code delay=*} is <em>swept</em>: it runs many times, and is preempted at another instruction each
- * time. One such run is a <em>schedule</em>. {@link #run} has three phases:
+ * <p>A litmus test has <em>cases</em>, which are short programs, and a case may have a <em>race</em> of several calls.
+ * The <em>delay</em> is the number of instructions after which one of those calls is preempted. A race with
+ * {@code delay=*} is <em>swept</em>: it runs many times, with another delay each time. One such run is a
+ * <em>schedule</em>. {@link #run} has three phases:
  *
  * <ol>
- *   <li>Run the cases without such a race, and profile the races.
+ *   <li>Run the cases without such a race, and <em>profile</em> each race: find where its call can be preempted.
  *   <li>Run each race with its <em>likely</em> delays, which hit accesses to shared kernel memory and unlocks.
  *   <li>Run each race with the other delays, or with a sample of them.
  * </ol>
@@ -50,7 +52,7 @@ import java.util.stream.IntStream;
  */
 public final class Sweep implements Column {
     /**
-     * {@link #lookFor} tries the delays within this many instructions of the one at which the other kernel had an
+     * How far {@link #lookFor} searches, in instructions, on each side of the delay that gave the other kernel an
      * outcome.
      */
     private static final int SEARCH_RADIUS = 300;
@@ -99,13 +101,17 @@ public final class Sweep implements Column {
     /** Captures the major and minor version of a kernel release, such as 6.12 of 6.12.5-arm64. */
     private static final String MAJOR_AND_MINOR = "^(\\d+\\.\\d+).*";
 
+    /** Runs single programs on this kernel, to confirm a difference from another kernel. */
     private final Runner runner;
+    /** The kernel's major and minor version, such as 6.12. */
     private final String release;
     private final Engine engine;
     private final Listener listener;
     private final LitmusResults results = new LitmusResults();
     private final RunProgress progress;
+    /** Plans the jobs, and adds their outcomes to {@link #results}. */
     private final LitmusSource source;
+    /** The cases whose differences from the base, the kernel without the patch, are only noise. */
     private final Set<Litmus.Case> noisyCases = new HashSet<>();
     private List<Litmus.Case> cases = List.of();
 
@@ -115,7 +121,12 @@ public final class Sweep implements Column {
     /** How many likely delays the budget has left out. */
     private long delaysLeftOut;
 
-    /** {@code runner} has the engine's kernel, and is used to confirm differences. */
+    /**
+     * Prepares a sweep. Nothing runs before {@link #run}.
+     *
+     * @param runner runs programs on the same kernel as {@code engine}
+     * @param checksLeaks whether runs are also checked for leaks of kernel memory
+     */
     public Sweep(Runner runner, Capabilities kernel, Engine engine, Listener listener, boolean checksLeaks) {
         this.runner = runner;
         this.release = kernel.release().replaceFirst(MAJOR_AND_MINOR, "$1");
@@ -134,6 +145,12 @@ public final class Sweep implements Column {
      */
     public void run(List<Litmus.Case> testCases, boolean exhaustive) {
         cases = testCases;
+        runCasesAndProfileRaces();
+        runLikelyDelays(exhaustive);
+        runOtherDelays(exhaustive);
+    }
+
+    private void runCasesAndProfileRaces() {
         cases.forEach(source::addCase);
         boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(
@@ -142,18 +159,24 @@ public final class Sweep implements Column {
             progress.planned = cases.size();
         }
         runJobs();
+    }
 
+    /** Runs the second phase. The races are profiled by now, so this also computes the total number of runs. */
+    private void runLikelyDelays(boolean exhaustive) {
         progress.planned = results.runs();
         for (SweptRace race : source.races()) {
-            long likely = race.likelyDelays(exhaustive).count();
-            delaysLeftOut += race.points().likelyDelays().count() - likely;
-            progress.planned += likely + race.otherDelays(exhaustive).count();
+            long likelyWithinBudget = race.likelyDelays(exhaustive).count();
+            long likelyInAll = race.points().likelyDelays().count();
+            delaysLeftOut += likelyInAll - likelyWithinBudget;
+            progress.planned += likelyWithinBudget + race.otherDelays(exhaustive).count();
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {
             sweptExtent = describeLikelyDelays();
         }
+    }
 
+    private void runOtherDelays(boolean exhaustive) {
         source.races().forEach(race -> source.addSchedules(race, race.otherDelays(exhaustive)));
         if (runJobs()) {
             sweptExtent = describeAllDelays(exhaustive);
@@ -189,6 +212,7 @@ public final class Sweep implements Column {
         return delaysLeftOut > 0;
     }
 
+    /** Returns the {@link #sweptExtent} after the second phase. */
     private String describeLikelyDelays() {
         if (exceedsBudget()) {
             return "the budget left out " + Phrases.count(delaysLeftOut, "schedule") + " at shared accesses or unlocks";
@@ -201,6 +225,7 @@ public final class Sweep implements Column {
                 : "swept only some shared accesses, since a call sleeps or makes too many";
     }
 
+    /** Returns the {@link #sweptExtent} after the third phase. */
     private String describeAllDelays(boolean exhaustive) {
         if (exhaustive || source.races().stream().allMatch(SweptRace::sampleHasEveryInstruction)) {
             return "swept every instruction";
@@ -218,15 +243,17 @@ public final class Sweep implements Column {
      */
     public void lookFor(Sweep other) {
         for (SweptRace race : source.races()) {
+            // The tally of an outcome tells how it was first reached: the order of the racing calls, and the delay.
             other.runsOf(race.testCase()).tallies().forEach((outcome, tally) -> {
-                if (tally.variant().equals(race.variant())
-                        && !runsOf(race.testCase()).has(outcome)) {
+                boolean isFromSameRace = tally.variant().equals(race.variant());
+                if (isFromSameRace && !runsOf(race.testCase()).has(outcome)) {
                     sweepAround(race, tally.delay());
                 }
             });
         }
     }
 
+    /** Runs a race with each delay within {@link #SEARCH_RADIUS} of the given one. */
     private void sweepAround(SweptRace race, int delay) {
         int first = Math.max(0, delay - SEARCH_RADIUS);
         int end = Math.min(Arg.DELAY.max(), delay + SEARCH_RADIUS);
@@ -236,7 +263,8 @@ public final class Sweep implements Column {
     }
 
     /**
-     * Finds the cases that differ from the base's only by noise. The table does not compare them.
+     * Finds the cases whose outcomes differ from those of the unpatched kernel only by noise. The report's table does
+     * not compare these cases.
      *
      * @throws GuestException if QEMU fails
      */
@@ -274,6 +302,7 @@ public final class Sweep implements Column {
         return results.of(testCase);
     }
 
+    /** Returns the racing, failing and killed calls of the first run that had an outcome; empty if no run had it. */
     @Override
     public String describeRun(Litmus.Case testCase, Answer outcome) {
         CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
@@ -292,6 +321,7 @@ public final class Sweep implements Column {
         return List.of(release);
     }
 
+    /** Whether a run has relied on this exemption. */
     @Override
     public boolean needs(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;

@@ -30,13 +30,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #then} returns a new address space.
  *
  * <p>Each test is about one range of pages, called <em>the folio</em> here even if it consists of small pages. The
- * class has three jobs:
+ * class is used in three steps:
  *
  * <ol>
  *   <li>{@link #of} turns a {@link State} into the calls that build it on one kernel.
  *   <li>{@link #place} turns a {@link Move}, whose pages are relative to the folio, into a call with real page numbers.
+ *       {@link MovePlacer} does that work.
  *   <li>{@link #observation} and {@link #readBack} give the calls that end a test: they report the states of the pages,
- *       swap the pages out, and read them again.
+ *       swap the pages out, and read them again. {@link ReadBackCalls} builds the latter.
  * </ol>
  *
  * <p>A <em>window</em> is one of the few address ranges, each of the folio's size, to which calls may move the folio;
@@ -46,21 +47,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class AddressSpace {
 
     /** Accesses use only a part of a folio with more pages than this. */
-    private static final int MAX_ACCESSED_PAGES = 128;
+    static final int MAX_ACCESSED_PAGES = 128;
 
-    /** The microseconds to wait for I/O. That of one folio takes a fraction of this. */
+    /** How long a program sleeps to let swap I/O finish. The I/O of one folio takes a fraction of this time. */
     private static final int IO_WAIT_MICROSECONDS = 3000;
-
-    /** The byte with which the read-back tests write protection. No move stores it. */
-    private static final int PROBE_DATA = 41;
-
-    /** Positions in {@link Mapping#windows}. */
-    private static final int ADJACENT_WINDOW = 1;
-
-    private static final int MISALIGNED_WINDOW = 2;
 
     private final Capabilities kernel;
     private final Mapping mapping;
+    /** The calls of the program so far, without its setup call. */
     private final List<Call> calls;
 
     /** The specification's state after the calls. */
@@ -100,6 +94,7 @@ public final class AddressSpace {
         return program().then(furtherCalls);
     }
 
+    /** Returns the address space after a move, or null if the move cannot be made. */
     public @Nullable AddressSpace then(Move move) {
         return then(List.of(place(move)));
     }
@@ -112,7 +107,8 @@ public final class AddressSpace {
      */
     public @Nullable AddressSpace then(List<Call> furtherCalls) {
         Program added = new Program(memory.setup(), furtherCalls);
-        Memory after = kernel.lacks(added) == null ? memory : null;
+        boolean kernelSupportsCalls = kernel.lacks(added) == null;
+        Memory after = kernelSupportsCalls ? memory : null;
         for (Step step : added.steps()) {
             after = after == null ? null : step.predict(after);
         }
@@ -142,113 +138,27 @@ public final class AddressSpace {
 
     /** Places a move as if {@code folio} were all pages of the folio. */
     Call place(Move move, Range folio) {
-        Call call = move.type() == CallType.MMAP && move.part() != Part.GIVEN ? applyToFirstMmap(move.call()) : move.call();
-        if (move.part() == Part.GIVEN || !memory.alive(call.mm())) {
-            return call;
-        }
-
-        Range range = pagesOf(move, folio);
-        int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
-        int to = destination(move, range, folio);
-        // Migrations alternate between the two NUMA nodes, so that each one moves the pages.
-        long migrations = calls.stream()
-                .filter(earlier -> earlier.type() == CallType.MIGRATE)
-                .count();
-        Call placed = on(call, range)
-                .with(Arg.OFF, call.type() == CallType.MMAP && !Mapping.mapsFile(call) ? 0 : offset)
-                .with(Arg.TO, to)
-                .with(Arg.GROW, move.to() == Move.Destination.WITHIN)
-                .with(Arg.NODE, migrations % 2 == 0)
-                .with(Arg.CHILD, freeProcessNumber())
-                .with(Arg.SWAP, (call.has(Arg.SWAP) ? call : memory.setup()).get(Arg.SWAP));
-        return memory.unchecked() ? placed : Errors.expecting(memory, placed);
+        return new MovePlacer(mapping, memory, calls).place(move, folio);
     }
 
-    /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
-    private static int fileOffset(Move move, Range range, Range folio, Vma vma) {
-        if (vma.fileBacked()) {
-            return vma.offset();
-        }
-        return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
-    }
-
-    /** Returns the page to which a move takes {@code range}. Calls that move no pages ignore it. */
-    private int destination(Move move, Range range, Range folio) {
-        int indexInFolio = range.va() - folio.va();
-        return switch (move.to()) {
-            case BESIDE -> windowStart(ADJACENT_WINDOW, folio) + indexInFolio;
-            case FAR -> windowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
-            case WITHIN -> {
-                if (move.type() == CallType.MREMAP) {
-                    yield range.va();
-                }
-                yield indexInFolio == 0 ? folio.end() - 1 : folio.va();
-            }
-        };
-    }
-
-    /**
-     * Returns the mmap that a move stands for. The move's arguments are changes to the mmap that first mapped the
-     * folio. An argument that has the same value in both is toggled back to its default.
-     */
-    private Call applyToFirstMmap(Call changes) {
-        Call mmap = mapping.mmap();
-        for (Arg arg : CallType.MMAP.args()) {
-            if (changes.has(arg)) {
-                mmap = mmap.with(arg, mmap.get(arg) == changes.get(arg) ? 0 : changes.get(arg));
-            }
-        }
-        return mmap;
-    }
-
-    /** Returns the part of the folio that a move acts on. An access to a very large folio is cut to two pages. */
-    private Range pagesOf(Move move, Range folio) {
-        int size = folio.len();
-        Range range = switch (move.part()) {
-            case WHOLE, GIVEN -> folio;
-            case HEAD -> folio.page(0);
-            case MIDDLE -> folio.page(size / 2);
-            case TAIL -> folio.page(size - 1);
-            case INNER ->
-                move.type().takes(Arg.LEN)
-                        ? new Range(folio.mm(), folio.va() + size / 4, (size + 1) / 2)
-                        : folio.page(size / 2);
-            case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
-        };
-        return move.type().access() && size > MAX_ACCESSED_PAGES
-                ? new Range(range.mm(), range.va(), Math.min(range.len(), 2))
-                : range;
-    }
-
-    /** The first page of a window, or 0 if the folio is there already. */
-    private int windowStart(int index, Range folio) {
-        int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));
-        return va == folio.va() ? 0 : va;
-    }
-
-    /** Where the calls so far have moved the folio in a process. */
+    /** Returns where the folio is in a process, by following it through the forks and moves so far. */
     Range folio(int mm) {
-        int[] va = new int[Memory.PROCESSES];
+        int[] firstPageByProcess = new int[Memory.PROCESSES];
         for (Call call : calls) {
             if (call.type() == CallType.FORK) {
-                va[call.get(Arg.CHILD)] = va[call.mm()];
-            } else if (call.type().takes(Arg.TO) && call.va() == va[call.mm()] && call.len() == mapping.size()) {
-                va[call.mm()] = call.get(Arg.TO);
+                firstPageByProcess[call.get(Arg.CHILD)] = firstPageByProcess[call.mm()];
+            } else if (call.type().takes(Arg.TO)) {
+                boolean movesWholeFolio = call.va() == firstPageByProcess[call.mm()] && call.len() == mapping.size();
+                if (movesWholeFolio) {
+                    firstPageByProcess[call.mm()] = call.get(Arg.TO);
+                }
             }
         }
-        return new Range(mm, va[mm], mapping.size());
+        return new Range(mm, firstPageByProcess[mm], mapping.size());
     }
 
-    /** Returns the number for the child of a fork: the first that is not in use, or else the last. */
-    private int freeProcessNumber() {
-        int mm = 0;
-        while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {
-            mm++;
-        }
-        return mm;
-    }
-
-    private List<Integer> processes() {
+    /** Returns the numbers of the live processes, in ascending order. */
+    List<Integer> processes() {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
                 .boxed()
@@ -259,7 +169,7 @@ public final class AddressSpace {
      * Returns the ranges to observe and read back: for each process its folio, and each other window in which it has a
      * VMA.
      */
-    private List<Range> windows() {
+    List<Range> windows() {
         Set<Range> windows = new LinkedHashSet<>();
         for (int mm : processes()) {
             windows.add(folio(mm));
@@ -307,7 +217,7 @@ public final class AddressSpace {
      * counters.
      */
     public List<Call> observation(boolean withCounters) {
-        CallType last = calls.get(calls.size() - 1).type();
+        CallType last = lastCall().type();
         // How far swap I/O gets during direct I/O depends on the scheduler, so the observation waits for its end.
         boolean afterDirectIo = last == CallType.DIRECT_READ || last == CallType.DIRECT_WRITE;
         List<Call> observing = new ArrayList<>(afterDirectIo ? awaitIo() : List.of());
@@ -326,11 +236,13 @@ public final class AddressSpace {
      * fallback, since it is slower and can hide a leaked page.
      */
     Call drain() {
-        Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, 2 * mapping.size());
-        return memory.defines(migrate) && kernel.lacks(memory.setup(), migrate) == null ? migrate : observe("system");
+        int pageAfterSecondWindow = 2 * mapping.size();
+        Call migrate = byFirstProcess(CallType.MIGRATE).with(Arg.VA, pageAfterSecondWindow);
+        boolean canMigrate = memory.defines(migrate) && kernel.lacks(memory.setup(), migrate) == null;
+        return canMigrate ? migrate : observe("system");
     }
 
-    /** A call that reports an {@link Arg#VIEW}. */
+    /** Returns an observe call for a value of {@link Arg#VIEW}, such as {@code process} or {@code system}. */
     public Call observe(String view) {
         return byFirstProcess(CallType.OBSERVE).with(Arg.VIEW, view);
     }
@@ -340,123 +252,45 @@ public final class AddressSpace {
      * or with hugetlb, a last call checks the kernel's accounting.
      */
     public List<Call> readBack() {
-        int survivor = processes().get(0);
-        List<Range> survivorWindows =
-                windows().stream().filter(window -> window.mm() == survivor).toList();
-        List<Call> reading = new ArrayList<>();
-        if (processes().size() > 1) {
-            // MADV_PAGEOUT skips a page that two processes map, so all processes but one read their pages and exit.
-            List<Range> others = windows().subList(survivorWindows.size(), windows().size());
-            reading.addAll(readBack(others));
-            processes().stream()
-                    .skip(1)
-                    .forEach(mm -> reading.add(Call.of(CallType.EXIT).with(Arg.MM, mm)));
-        }
-        reading.addAll(readBack(survivorWindows));
-        reading.addAll(readFileBack());
-        if (memory.hugetlb() || hasCalled(CallType.MLOCK)) {
-            reading.add(byFirstProcess(memory.hugetlb() || memory.unchecked() ? CallType.MUNMAP_ALL : CallType.VMLCK));
-        }
-        return reading;
-    }
-
-    /**
-     * If the last call may have unmapped the pages of a shared file, returns calls that map them again, and read them
-     * before and after an eviction. MADV_PAGEOUT would not find them unmapped.
-     */
-    private List<Call> readFileBack() {
-        CallType last = calls.get(calls.size() - 1).type();
-        Call mmap = mapping.mmap().with(Arg.MM, processes().get(0));
-        boolean unmaps = CallTable.row(last).has(CallRow.Flag.DESTRUCTIVE) || last == CallType.EXIT;
-        boolean isEvictableFile = mmap.is(Arg.MAP, "shared") && !memory.hugetlb();
-        if (!unmaps || !isEvictableFile || !memory.defines(mmap)) {
-            return List.of();
-        }
-        List<Call> reads = samples(mmap.range()).stream()
-                .map(page -> on(Call.of(CallType.READ), page))
-                .toList();
-        return Stream.of(List.of(mmap), reads, eviction(accessed(mmap.range())), reads)
-                .flatMap(List::stream)
-                .toList();
-    }
-
-    /**
-     * Returns the calls that evict some windows and read sample pages of each. A page is made readable first if need
-     * be, and is also read by the KVM guest if that has stored tags.
-     */
-    private List<Call> readBack(List<Range> windows) {
-        List<Call> reading = eviction(
-                windows.stream().flatMap(window -> accessed(window).stream()).toList());
-        List<Range> pages = windows.stream().flatMap(this::pagesToRead).toList();
-        for (Range page : pages) {
-            if (vma(page).mapped() && !vma(page).has(Vma.Flag.READ)) {
-                reading.add(on(Call.of(CallType.MPROTECT), page));
-            }
-            Call byGuest = on(Call.of(CallType.GUEST_LDG), page);
-            if (hasCalled(CallType.GUEST_STG) && memory.defines(byGuest)) {
-                reading.add(byGuest);
-            }
-            reading.add(on(Call.of(CallType.READ), page));
-        }
-        if (hasCalled(CallType.UFFD_REGISTER)) {
-            reading.addAll(probeWriteProtection(windows, pages));
-        }
-        return reading;
-    }
-
-    /**
-     * Returns the calls that show whether userfaultfd write-protects the pages. A store shows that, except in
-     * asynchronous mode, where pagemap is asked before and after the stores.
-     */
-    private List<Call> probeWriteProtection(List<Range> windows, List<Range> pages) {
-        List<Call> protectionQueries = windows.stream()
-                .map(window -> on(Call.of(CallType.UFFD_PROTECTED), window))
-                .filter(count -> memory.setup().is(Arg.TRACKING, "async") && memory.defines(count))
-                .toList();
-        List<Call> probing = new ArrayList<>(protectionQueries);
-        pages.forEach(page -> probing.add(on(Call.of(CallType.STORE), page).with(Arg.DATA, PROBE_DATA)));
-        protectionQueries.forEach(count -> probing.add(count.with(Arg.SCAN, true)));
-        return probing;
-    }
-
-    /**
-     * Returns the sample pages of a window, and the pages on both sides of each end of the last call's range. An
-     * off-by-one error in a batched PTE operation shows only there.
-     */
-    private Stream<Range> pagesToRead(Range window) {
-        Range last = calls.get(calls.size() - 1).range();
-        Stream<Range> edges = Stream.of(last.va() - 1, last.va(), last.end() - 1, last.end())
-                .filter(va -> window.va() <= va && va < window.end())
-                .map(va -> window.page(va - window.va()));
-        return Stream.concat(samples(window).stream(), edges).distinct();
+        return new ReadBackCalls(this, mapping.mmap()).build();
     }
 
     /** The calls that reclaim some pages and wait for their I/O. hugetlb pages get none. */
     List<Call> eviction(List<Range> ranges) {
         List<Call> evicting = new ArrayList<>();
-        if (!memory.hugetlb()) {
-            ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
-            evicting.addAll(awaitIo());
-            // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
-            // Only a reclaim of the whole cgroup removes such a page.
-            boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
-            if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
-                Call age = byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs");
-                int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
-                Call reclaim = byFirstProcess(CallType.RECLAIM).with(Arg.LEN, pages);
-                evicting.addAll(hasCalled(CallType.KSM) ? List.of(age, reclaim) : List.of(reclaim));
+        if (memory.hugetlb()) {
+            return evicting;
+        }
+        ranges.forEach(range -> evicting.add(on(Call.of(CallType.PAGEOUT), range)));
+        evicting.addAll(awaitIo());
+        // A page stays in the swap cache after asynchronous I/O, and stays mapped if KSM has shared it.
+        // Only a reclaim of the whole cgroup removes such a page.
+        boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
+        if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
+            if (hasCalled(CallType.KSM)) {
+                // Clear the accessed bits, so that reclaim takes the pages for unused.
+                evicting.add(byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs"));
             }
+            int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);
+            evicting.add(byFirstProcess(CallType.RECLAIM).with(Arg.LEN, pages));
         }
         return evicting;
     }
 
     /** The call that waits for swap I/O, or none if all I/O is synchronous. */
     public List<Call> awaitIo() {
-        return memory.setup().has(Arg.SLOW_IO) ? List.of(byFirstProcess(CallType.SLEEP).with(Arg.WAIT, IO_WAIT_MICROSECONDS)) : List.of();
+        if (!memory.setup().has(Arg.SLOW_IO)) {
+            return List.of();
+        }
+        return List.of(byFirstProcess(CallType.SLEEP).with(Arg.WAIT, IO_WAIT_MICROSECONDS));
     }
 
-    private boolean hasCalled(CallType type) {
+    boolean hasCalled(CallType type) {
         return calls.stream().anyMatch(call -> call.type() == type);
+    }
+
+    Call lastCall() {
+        return calls.get(calls.size() - 1);
     }
 
     private Vma vma(Range page) {
@@ -464,17 +298,17 @@ public final class AddressSpace {
     }
 
     /** Returns a call by the first live process, for calls whose process does not matter. */
-    private Call byFirstProcess(CallType type) {
+    Call byFirstProcess(CallType type) {
         return Call.of(type).with(Arg.MM, processes().get(0));
     }
 
-    /** The pages of a window that accesses use: all, or three of a large one. */
+    /** Returns the pages of a window that a test reads and writes: all, or only the {@link #samples} of a large one. */
     static List<Range> accessed(Range window) {
         return window.len() <= MAX_ACCESSED_PAGES ? List.of(window) : samples(window);
     }
 
     /** Returns the head, middle and tail page of a window. */
-    private static List<Range> samples(Range window) {
+    static List<Range> samples(Range window) {
         return PageState.samples(0, window.len()).stream()
                 .distinct()
                 .map(window::page)

@@ -24,6 +24,10 @@ import java.util.Set;
  * numbers in the draws are tuned odds: {@code dice.oneIn(8)} is true one time in 8, {@code chance(6, 8)} six times in
  * 8, and a value that is listed twice in {@code dice.of} is twice as likely.
  *
+ * <p>The <em>focus</em> is the range of the previous call. A program is <em>unchecked</em> if the specification does
+ * not judge its reads, which allows mappings that the specification does not model. A <em>granule</em> is the 16 bytes
+ * that share one MTE tag.
+ *
  * @param memory the specification's state before the call
  * @param shape the choices that hold for the whole program
  */
@@ -37,6 +41,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     /** The largest test range in which a program maps device memory. */
     private static final int MAX_DEVICE_PAGES = 64;
 
+    /** How often a destination is drawn at most, to find one that does not overlap the source. */
     private static final int DESTINATION_ATTEMPTS = 6;
 
     /** The large number of children that a {@code fork.idle} call gets now and then. */
@@ -80,6 +85,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
                 call = call.with(arg, drawArgument(arg, call, range));
             }
         }
+        // Only shared and private mappings are of a file, and so have an offset.
         if (type == CallType.MMAP && !call.is(Arg.MAP, "shared") && !call.is(Arg.MAP, "private")) {
             call = call.with(Arg.OFF, 0);
         }
@@ -113,7 +119,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         if (va <= 0 || va >= memory.pages()) {
             return false;
         }
-        return memory.vma(mm, va).advanced(0).equals(memory.vma(mm, va - 1).advanced(1));
+        // advanced(n) gives the attributes that the same VMA has n pages further on, without the flags of single PTEs.
+        Vma actual = memory.vma(mm, va).advanced(0);
+        Vma ifContinued = memory.vma(mm, va - 1).advanced(1);
+        return actual.equals(ifContinued);
     }
 
     /** Draws a live process, mostly that of {@code focus}. */
@@ -133,7 +142,9 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         int fewPages = 1 + dice.below(4);
         int wholeHalfOrQuarter = Math.max(1, memory.pages() >> dice.below(3));
         int len = dice.of(1, 1, fewPages, wholeHalfOrQuarter);
-        if (type == CallType.COLLAPSE || chance(shape.wholeFoliosInEight(), type.access() ? 24 : 8)) {
+        // An access covers a whole folio a third as often as other calls do.
+        int outOf = type.access() ? 24 : 8;
+        if (type == CallType.COLLAPSE || chance(shape.wholeFoliosInEight(), outOf)) {
             len = 1 << memory.setup().get(Arg.ORDER);
         }
         if (type.access() || type == CallType.UFFD_COPY) {
@@ -142,6 +153,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return Math.min(len, memory.pages());
     }
 
+    /** Draws the first page of a call on {@code len} pages, mostly within {@code focus}. */
     private int drawFirstPage(Range focus, int len) {
         boolean inFocus = chance(6, 8);
         if (!inFocus) {
@@ -160,6 +172,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             return dice.below(pages);
         }
         int startOrMiddle = dice.of(0, pages / 2);
+        // From 4 pages before to 7 pages after. A page before the start wraps around to the end.
         int distance = dice.below(12) - 4;
         return Math.floorMod(startOrMiddle + distance, pages);
     }
@@ -172,7 +185,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return Math.min(align ? va - va % len : va, memory.pages() - len);
     }
 
-    /** Draws one argument of a call whose earlier arguments are set. */
+    /**
+     * Draws one argument of a call whose earlier arguments are set. {@link Arg} describes each argument. Every value is
+     * an int: 0 or 1 for a flag, and the position of the name for a choice.
+     */
     private int drawArgument(Arg arg, Call call, Range range) {
         CallType type = call.type();
         boolean mmap = type == CallType.MMAP;
@@ -181,6 +197,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             case MAP -> shape.mapWeights().draw(dice);
             case OFF -> drawFileOffset(vma, range);
             case PROT -> drawProtection(type, vma);
+            // An mmap asks for PROT_MTE three times as often as other calls do.
             case MTE -> flag(chance(shape.taggedInFour(), mmap ? 4 : 12));
             case POPULATE -> flag(dice.oneIn(mmap ? 8 : 2));
             case NORESERVE -> flag(dice.oneIn(memory.unchecked() ? 3 : 20));
@@ -200,17 +217,22 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
             case WP -> flag(chance(type == CallType.UFFD_PROTECT ? 3 : 1, 4));
             case ENDS_WP -> flag(vma.has(Vma.Flag.UFFD_WP) && kernel.has(Feature.UFFD_ENDS_WP));
             case ORDER -> drawFolioOrder(type);
+            // Whether smaller folio orders are enabled stays as in the program's setup.
             case SMALLER -> memory.setup().get(arg);
             case CUT -> flag(dice.oneIn(4));
             case NODE -> dice.oneIn(4) ? 0 : 1;
             case VIA -> dice.weighted(/* move_pages */ 24, /* mbind */ 8, /* migrate_pages */ 1);
+            // These two keep their defaults.
             case MOVE, PFN -> arg.min();
             case SWAP -> drawSwapDevice();
             default -> anyValue(arg);
         };
     }
 
-    /** Mostly keeps the offset that the range maps already, or takes its address. */
+    /**
+     * Draws the file offset of an mmap. Mostly that is the offset that the range maps already or, without a file, its
+     * page number.
+     */
     private int drawFileOffset(Vma vma, Range range) {
         if (dice.oneIn(6)) {
             return fitIntoTestRange(anyPage(), range.len());
@@ -227,10 +249,14 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.weighted(/* rw */ 2, /* ro */ 4, /* none */ 1);
     }
 
+    /**
+     * Whether an mmap may get {@code MAP_GROWSDOWN}: only an anonymous one, without hugetlb, in an unchecked program.
+     */
     private boolean mayGrowDown(Call mmap) {
         return memory.unchecked() && !memory.hugetlb() && !mmap.has(Arg.MAP);
     }
 
+    /** Whether an mmap may map device memory. */
     private boolean mayMapDevice(Call mmap) {
         return memory.unchecked()
                 && !memory.hugetlb()
@@ -239,6 +265,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
                 && memory.pages() <= MAX_DEVICE_PAGES;
     }
 
+    /** Whether a mapping may go on for 4 GiB beyond the test range; see {@link Arg#WIDE}. */
     private boolean mayBeWide(Call call, Range range) {
         return range.end() == memory.pages() && !call.has(Arg.POPULATE) && !call.has(Arg.DEVICE);
     }
@@ -271,6 +298,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return (mm + 1 + dice.below(Memory.PROCESSES - 1)) % Memory.PROCESSES;
     }
 
+    /** Draws the granule at which an access begins within its page, mostly the first. */
     private int drawFirstGranule() {
         if (shape.fewValues()) {
             return 0;
@@ -278,6 +306,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.of(0, 0, 0, 1, Arg.GRANULE.max(), dice.below(Content.GRANULES));
     }
 
+    /** Draws how many granules an access covers, up to the end of the page. */
     private int drawGranuleCount(Call call) {
         if (shape.fewValues()) {
             return 1;
@@ -301,12 +330,16 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.weighted(/* buffered */ 2, /* direct */ 1, /* dontcache */ 1);
     }
 
+    /**
+     * Draws a folio order up to that of the program's setup. A thp call favours that largest order, and others order 0.
+     */
     private int drawFolioOrder(CallType type) {
         int largest = memory.setup().get(Arg.ORDER);
         int typical = type == CallType.THP ? largest : 0;
         return dice.of(0, typical, dice.below(largest + 1));
     }
 
+    /** Draws a swap device, mostly that of the program's setup. */
     private int drawSwapDevice() {
         if (dice.oneIn(4)) {
             return oneOf(Arg.SWAP, "zram", "brd", "loop", "file");
@@ -318,6 +351,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.below(arg.max() + 1);
     }
 
+    /** Draws one of the named values of an argument. */
     private int oneOf(Arg arg, String... values) {
         return arg.parse(dice.of(List.of(values)));
     }

@@ -31,11 +31,13 @@ import java.util.stream.IntStream;
  * </ol>
  *
  * <p>The generator runs the specification alongside, in {@link #memory}. {@link #add} drops each call that is undefined
- * at its place, so the other methods can offer calls without checking them first.
+ * at its place, so the other methods can offer calls without checking them first. {@code dice.oneIn(n)} is true one
+ * time in n.
  */
 final class ProgramGenerator {
     private static final CallType[] TYPES = CallType.values();
 
+    /** Many drawn calls are undefined and get dropped. The generator gives up after this many draws per wanted call. */
     private static final int ATTEMPTS_PER_CALL = 20;
 
     private final Capabilities kernel;
@@ -45,9 +47,10 @@ final class ProgramGenerator {
 
     /** The pages that the end of the program reads back. */
     private final BitSet touched = new BitSet();
-    /** Whether pages may have become shared since the last mmap. */
+    /** Whether a call since the last mmap, such as a fork, may have made pages shared. */
     private boolean mayShare;
 
+    /** The specification's state after the calls so far. */
     private Memory memory;
     /** The pages of the last call, which the next one tends to use. */
     private Range focus = new Range(0, 0, 1);
@@ -59,7 +62,11 @@ final class ProgramGenerator {
         this.memory = Memory.initial(setup);
     }
 
-    /** Continues a program with about {@code count} calls, and then reads its pages back. */
+    /**
+     * Continues a program with about {@code count} calls, and then reads its pages back.
+     *
+     * @param favoured the types of call that get more weight
+     */
     static Program after(Program start, int count, List<CallType> favoured, Capabilities kernel, Dice dice) {
         ProgramShape shape = ProgramShape.draw(start, dice);
         int[] weights = shape.drawCallWeights(start.setup(), favoured, kernel, dice);
@@ -69,6 +76,7 @@ final class ProgramGenerator {
         return generator.finish();
     }
 
+    /** Takes over the calls of the program that is continued. */
     private void beginWith(Program start) {
         for (Call call : start.calls()) {
             Memory after = new Step(call).predict(memory);
@@ -79,6 +87,7 @@ final class ProgramGenerator {
         }
     }
 
+    /** Adds about {@code count} calls. {@code weights} tells how often each of the {@link #TYPES} is drawn. */
     private void addRandomCalls(int count, int[] weights) {
         int wantedSize = calls.size() + count;
         for (int attempt = 0; attempt < ATTEMPTS_PER_CALL * count && calls.size() < wantedSize; attempt++) {
@@ -128,6 +137,7 @@ final class ProgramGenerator {
     private void addWithPrerequisites(Call call, Vma vma) {
         switch (call.type()) {
             case UFFD_MOVE -> {
+                // UFFDIO_MOVE needs anonymous pages, and a registered destination apart from them.
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
                     addUserfaultCall(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
                 }
@@ -187,21 +197,27 @@ final class ProgramGenerator {
         if (!supported(call)) {
             return;
         }
-        boolean anonymous = memory.vma(range.mm(), range.va()).anonymous();
-        if (call.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
-            boolean sourceTagged = memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE);
-            add(on(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
-        } else if (!dice.oneIn(4)) {
-            // A minor fault needs the pages to stay in the page cache.
-            boolean removed = !mode.equals("minor") && add(on(CallType.REMOVE, range));
-            if (!removed) {
-                add(on(CallType.DONTNEED, range));
-            }
-        }
+        addCallToEmpty(range, call, mode);
         boolean registered = add(callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         add(call);
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
             add(on(CallType.UFFD_UNREGISTER, range));
+        }
+    }
+
+    /** Mostly adds a call that unmaps the pages of a range, so that {@code userfaultCall} can fill it. */
+    private void addCallToEmpty(Range range, Call userfaultCall, String mode) {
+        boolean anonymous = memory.vma(range.mm(), range.va()).anonymous();
+        if (userfaultCall.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
+            // The destination becomes a new anonymous VMA, which has PROT_MTE if the source has.
+            boolean sourceTagged = memory.vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
+            add(on(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
+        } else if (!dice.oneIn(4)) {
+            // MADV_REMOVE also drops the page cache, where the pages must stay for a minor fault.
+            boolean removed = !mode.equals("minor") && add(on(CallType.REMOVE, range));
+            if (!removed) {
+                add(on(CallType.DONTNEED, range));
+            }
         }
     }
 
@@ -211,6 +227,7 @@ final class ProgramGenerator {
      */
     private Program finish() {
         if (memory.unchecked()) {
+            // The specification does not judge the reads of this program, so nothing is read back.
             touched.clear();
         } else if (dice.oneIn(shape.largeRange() ? 6 : 2)) {
             swapOut(focus);
@@ -250,14 +267,16 @@ final class ProgramGenerator {
         int first = 0;
         while (first < memory.pages()) {
             int end = first;
-            while (end < memory.pages()
-                    && touched.get(end)
-                    && memory.vma(mm, end).permits(Vma.Flag.READ)) {
+            while (end < memory.pages() && isTouchedAndReadable(mm, end)) {
                 end++;
             }
             readBack(new Range(mm, first, end - first));
             first = end + 1;
         }
+    }
+
+    private boolean isTouchedAndReadable(int mm, int va) {
+        return touched.get(va) && memory.vma(mm, va).permits(Vma.Flag.READ);
     }
 
     /** Reads pages back. A KVM guest reads them too, since only it sees the tags of a VMA without {@code PROT_MTE}. */
@@ -267,6 +286,7 @@ final class ProgramGenerator {
         }
         add(on(CallType.READ, range));
         if (memory.setup().has(Arg.TRACKING)) {
+            // Also ask pagemap which pages userfaultfd write-protects.
             add(on(CallType.UFFD_PROTECTED, range));
         }
     }
@@ -281,7 +301,8 @@ final class ProgramGenerator {
             return false;
         }
         if (call.type() == CallType.CHECKED_LOAD) {
-            // Without PROT_MTE a checked load is only a slower load.
+            // A checked load compares the pointer's MTE tag with that of the memory. Without PROT_MTE it tests nothing
+            // new.
             if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
@@ -305,6 +326,7 @@ final class ProgramGenerator {
             mayShare = false;
         }
         if (call.type().takes(Arg.VA)) {
+            // After a call that moves pages, the focus mostly follows them.
             boolean followsMove = call.type().takes(Arg.TO) && !dice.oneIn(4);
             focus = followsMove ? call.destination() : call.range();
             touched.set(focus.va(), accessed(focus).end());
@@ -315,7 +337,7 @@ final class ProgramGenerator {
         return kernel.lacks(memory.setup(), call) == null;
     }
 
-    /** The part of a range that accesses use. */
+    /** Returns the start of a range, cut to the most pages that one read or write of this program uses. */
     private Range accessed(Range range) {
         return new Range(range.mm(), range.va(), Math.min(range.len(), shape.maxAccess()));
     }

@@ -56,11 +56,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * nothing else has run, the path becomes relevant.
  */
 public final class SlowPaths implements Source {
+    /** The most programs with gigantic pages in one job. */
     private static final int GIGANTIC_PER_JOB = 8;
 
     /**
-     * Which allocation fails in the hibernation with an injected failure. It is meant to be that of a buffer for saved
-     * tags.
+     * The {@code fail-nth} of the one hibernation with an injected failure. The value is meant to hit the allocation of
+     * a buffer for saved tags.
      */
     private static final int FAILING_TAG_BUFFER = 8;
 
@@ -89,13 +90,21 @@ public final class SlowPaths implements Source {
 
     private final Corpus corpus;
     private final Capabilities kernel;
+    /** How much budget the rest of the search spends before the first slow job. */
     private final long stepsBeforeStart;
+    /** The paths that are tested in full; see the class comment. */
     private final Set<Path> relevant = EnumSet.noneOf(Path.class);
+    /** The other paths that the kernel has, until they have had their one trial job. */
     private final Deque<Path> awaitingTrial = new ArrayDeque<>();
+    /** The hibernation jobs that have not started, the most valuable first. */
     private final Deque<Run> hibernations = new ArrayDeque<>();
+    /** The tested calls on hugetlb pages that have yet to be repeated with gigantic pages. */
     private final CorpusQueue hugetlbTransitions;
+    /** The paths that have a job in progress. */
     private final Set<Path> running = EnumSet.noneOf(Path.class);
+    /** The code that the whole search had run when the latest slow job began, to tell what that job adds. */
     private BitSet coverageBeforeLastJob = new BitSet();
+    /** The number of programs that ended early, for the report. */
     private long abandonedPrograms;
 
     /** Becomes false if the kernel does not come back from hibernation. No further hibernation is then tried. */
@@ -129,9 +138,14 @@ public final class SlowPaths implements Source {
     }
 
     /**
-     * Queues all hibernations. Only the first few will run, so the programs of the ABI's promises, which have many
-     * kinds of page, come first. Then comes one for each state with tags, with a leak check after each of the first
-     * three.
+     * Queues all hibernations. The budget lets only the first few run, so the order matters:
+     *
+     * <ol>
+     *   <li>The fixed programs of the {@link Promise}s that need the larger guest. They have many kinds of page.
+     *   <li>One program for each start state with tags.
+     *   <li>After each of the first three of those, a leak check: of a hibernation with a failing allocation, of a
+     *       normal one, and of one whose image does not fit into swap.
+     * </ol>
      */
     private void planHibernations() {
         for (Promise promise : Promise.ALL) {
@@ -163,11 +177,16 @@ public final class SlowPaths implements Source {
         Set<StartState> states = new LinkedHashSet<>();
         for (Dimension.Value value : values) {
             StartState state = corpus.validStartStates().vary(StartState.DEFAULT, List.of(value));
-            if (state != null && (!state.is("tags=none") || state.is("guest=tagging"))) {
+            if (state != null && hasTags(state)) {
                 states.add(state);
             }
         }
         return states;
+    }
+
+    /** Whether the process or its KVM guest has stored tags in a state. */
+    private static boolean hasTags(StartState state) {
+        return !state.is("tags=none") || state.is("guest=tagging");
     }
 
     /** Returns 1 for the last value of a dimension, 2 for the one before it, and so on. */
@@ -180,6 +199,7 @@ public final class SlowPaths implements Source {
         return Dimension.ALL.get(value.dimension()).values();
     }
 
+    /** Queues a job that builds a state, makes a hibernate call and reads the pages back, if that is possible. */
     private void planHibernation(StartState state, Call call, boolean checksLeaks) {
         Program program = programInLargerGuest(new State(state), setup -> setup.with(Arg.RAM, "large"), List.of(call));
         if (program != null) {
@@ -187,7 +207,7 @@ public final class SlowPaths implements Source {
         }
     }
 
-    /** Makes transitions on hugetlb again, with pages of contiguous PMDs. Returns null if none is waiting. */
+    /** Returns a job that repeats the next hugetlb transitions with gigantic pages, or null if none is waiting. */
     private @Nullable Run nextGiganticJob() {
         List<Program> programs = new ArrayList<>();
         while (programs.size() < GIGANTIC_PER_JOB) {
@@ -203,6 +223,7 @@ public final class SlowPaths implements Source {
         return programs.isEmpty() ? null : new Run(Path.GIGANTIC, programs, /* checksLeaks= */ false);
     }
 
+    /** Returns the program of a state, with its folio replaced by one gigantic page. Null if that is impossible. */
     private @Nullable Program withGiganticPage(State state) {
         StartState singlePage = corpus.validStartStates().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
         if (singlePage == null) {
@@ -214,14 +235,18 @@ public final class SlowPaths implements Source {
                 List.of());
     }
 
-    /** The calls of a state, {@code more} calls and the read-back, in a larger guest. Null if they cannot be made. */
+    /**
+     * Returns the calls of a state, {@code more} calls and the read-back, or null if they cannot be made.
+     *
+     * @param resize changes the program's setup call so that it asks for a larger guest
+     */
     private @Nullable Program programInLargerGuest(State state, Function<Call, Call> resize, List<Call> more) {
         AddressSpace small = AddressSpace.of(kernel, state);
-        AddressSpace large = small == null
-                ? null
-                : small.replaying(
-                        resize.apply(small.program().setup()),
-                        small.program(more).calls());
+        if (small == null) {
+            return null;
+        }
+        Call largerSetup = resize.apply(small.program().setup());
+        AddressSpace large = small.replaying(largerSetup, small.program(more).calls());
         return large == null ? null : large.program(large.readBack());
     }
 
@@ -269,27 +294,28 @@ public final class SlowPaths implements Source {
         }
 
         /**
-         * Compares an outcome with the base, and counts it. A hibernation from which the kernel has resumed counts as a
-         * kept promise.
+         * Compares an outcome with that of the unpatched kernel, and counts it. The report lists hibernation among the
+         * {@link Promise}s, so each resume is counted there.
          */
         private void compareAndCount(Worker worker, Outcome ours) {
             worker.compare(ours);
-            Trace.Completion hibernation =
-                    ours.trace().completion(ours.program().calls().indexOf(HIBERNATE) + 1);
-            boolean resumed = ours.program().calls().contains(HIBERNATE)
-                    && ours.failure() == null
-                    && hibernation != null
-                    && hibernation.seen().result() == 0;
-            if (ours.abandoned() == null) {
-                worker.count(Counter.SLOW_PROGRAMS, 1);
-                worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
-                if (ours.program().calls().contains(HIBERNATE)) {
-                    worker.count(
-                            CounterGroup.BROKEN_PROMISE,
-                            Feature.HIBERNATION.text(),
-                            ours.failures().size());
-                }
+            if (ours.abandoned() != null) {
+                return;
             }
+            boolean hibernates = ours.program().calls().contains(HIBERNATE);
+            boolean resumed = hibernates && hasResumed(ours);
+            worker.count(Counter.SLOW_PROGRAMS, 1);
+            worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
+            if (hibernates) {
+                worker.count(CounterGroup.BROKEN_PROMISE, Feature.HIBERNATION.text(), ours.failures().size());
+            }
+        }
+
+        /** Whether a program's hibernate call has returned 0, and nothing has failed. */
+        private static boolean hasResumed(Outcome outcome) {
+            int callNumber = outcome.program().calls().indexOf(HIBERNATE) + 1;
+            Trace.Completion hibernation = outcome.trace().completion(callNumber);
+            return outcome.failure() == null && hibernation != null && hibernation.seen().result() == 0;
         }
 
         private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
@@ -312,6 +338,7 @@ public final class SlowPaths implements Source {
         boolean wasPlainHibernation = run.path == Path.HIBERNATION && !run.checksLeaks;
         long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text());
         if (wasPlainHibernation && result.failures().isEmpty() && resumesSoFar == 0) {
+            // The kernel neither failed nor resumed, so further hibernations would be wasted.
             kernelResumes = false;
             relevant.remove(run.path);
         }
@@ -319,15 +346,16 @@ public final class SlowPaths implements Source {
 
     @Override
     public Map<String, Long> leftOut() {
-        return new TreeMap<>(Map.of(
-                "slow programs that ended early",
-                abandonedPrograms,
-                "hibernations" + (kernelResumes ? whyLeftOut(Path.HIBERNATION) : ", since the kernel did not resume"),
-                (long) hibernations.size(),
-                "transitions with " + Feature.GIGANTIC + whyLeftOut(Path.GIGANTIC),
-                kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waiting() : 0));
+        String hibernationReason = kernelResumes ? whyLeftOut(Path.HIBERNATION) : ", since the kernel did not resume";
+        long giganticTransitions = kernel.has(Feature.GIGANTIC) ? hugetlbTransitions.waiting() : 0;
+        Map<String, Long> counts = new TreeMap<>();
+        counts.put("slow programs that ended early", abandonedPrograms);
+        counts.put("hibernations" + hibernationReason, (long) hibernations.size());
+        counts.put("transitions with " + Feature.GIGANTIC + whyLeftOut(Path.GIGANTIC), giganticTransitions);
+        return counts;
     }
 
+    /** Returns the reason to append to a path's label in {@link #leftOut}; empty if the path is relevant. */
     private String whyLeftOut(Path path) {
         return relevant.contains(path) ? "" : ", since the patch is elsewhere";
     }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * Chooses the {@link Probe} for a piece of the patched kernel's source: the instructions whose execution shows that the
@@ -24,6 +26,7 @@ import java.util.function.Predicate;
  *
  * <p>If nothing can stand in, the probe is empty and says why. A probe is {@link Probe#built} if it has instructions.
  * An {@code index} is a position in the file's list of units, and a unit's depth is the number of blocks around it.
+ * A unit's {@code first()} and {@code last()} are line numbers. An <em>arm</em> is one branch of an {@code #if}.
  */
 final class Probes {
     /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
@@ -32,15 +35,15 @@ final class Probes {
     /** The longest chain of definitions that is followed, as when one macro is used only by another. */
     private static final int MAX_NESTING = 4;
 
-    /** The index of the word that follows {@code # define NAME}. */
+    /** The index of the fourth word of a directive, which is "(" in {@code # define NAME (}. */
     private static final int AFTER_MACRO_NAME = 3;
 
     private final LineTable table;
     private final PatchedTree tree;
     /** The {@code #if} arms of each file that has been looked at, by path. */
-    private final Map<String, Conditionals> conditionals = new HashMap<>();
+    private final Map<String, Conditionals> conditionalsByPath = new HashMap<>();
     /** The cached results of {@link #uses}, by {@code PATH:NAME}. */
-    private final Map<String, Probe> uses = new HashMap<>();
+    private final Map<String, Probe> usesByDefinition = new HashMap<>();
     /** The number of calls of {@link #uses} that are in progress. */
     private int nesting;
 
@@ -52,6 +55,7 @@ final class Probes {
     /** Returns the probe for a source line, which combines the probes of the units on it. Braces do not count. */
     Probe line(SourceFile file, int line) {
         List<Integer> indexes = new ArrayList<>();
+        // Whether the line has a statement, a condition or a definition.
         boolean hasCode = false;
         for (int index : file.on(line, line).toArray()) {
             Unit unit = file.units().get(index);
@@ -89,7 +93,7 @@ final class Probes {
             return isAmbiguous(file, unit) ? Probe.AMBIGUOUS : uses(file, unit);
         }
         if (unit.is(Kind.SIGNATURE)) {
-            return entryProbe(file, function);
+            return probeOfFunction(file, function);
         }
         // A label or a bare "else" runs when the unit after it does.
         boolean introducesNext = unit.is(Kind.LABEL) || unit.words().equals(List.of("else"));
@@ -104,7 +108,10 @@ final class Probes {
                 .map(arm -> ownCode(file.path(), arm.first(), arm.last())));
     }
 
-    /** Whether another definition of the same name may be the one that was compiled. */
+    /**
+     * Whether it is unknown if this definition was compiled: the file defines the same name in another {@code #if} arm,
+     * which is not known to be left out.
+     */
     private boolean isAmbiguous(SourceFile file, Unit unit) {
         Conditionals arms = conditionals(file);
         return file.units().stream()
@@ -115,15 +122,15 @@ final class Probes {
 
     /** Returns the probe for the whole function that contains a line. */
     Probe function(SourceFile file, int line) {
-        return Probe.any(
-                file.on(line, Integer.MAX_VALUE).limit(1).mapToObj(index -> entryProbe(file, file.function(index))));
+        OptionalInt index = unitsFrom(file, line).findFirst();
+        return index.isPresent() ? probeOfFunction(file, file.function(index.getAsInt())) : Probe.NO_CODE;
     }
 
     /**
      * Returns the instructions of a function, given as its units. A function of at most one statement may have been
      * inlined without a trace; the code that calls it then stands in.
      */
-    private Probe entryProbe(SourceFile file, List<Unit> function) {
+    private Probe probeOfFunction(SourceFile file, List<Unit> function) {
         if (function.isEmpty()) {
             return Probe.OPTIMISED;
         }
@@ -147,9 +154,10 @@ final class Probes {
      */
     Probe folded(SourceFile file, int line) {
         List<Unit> units = file.units();
-        int index = file.on(line, Integer.MAX_VALUE).findFirst().orElse(units.size() - 1);
+        int index = unitsFrom(file, line).findFirst().orElse(units.size() - 1);
         Unit own = units.get(index);
-        if (own.is(Kind.LABEL) && !own.words().get(0).matches("case|default")) {
+        boolean isGotoLabel = own.is(Kind.LABEL) && !own.words().get(0).matches("case|default");
+        if (isGotoLabel) {
             return around(file, line);
         }
         boolean isStatementWithoutCall = own.is(Kind.STATEMENT) && !own.words().contains("(");
@@ -165,22 +173,18 @@ final class Probes {
         List<Unit> units = file.units();
         Unit own = units.get(index);
         // Set once the walk has left an "else" branch. The earlier branches of its "if" are then skipped.
-        boolean inEarlierBranch = false;
+        boolean hasLeftElseBranch = false;
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             Probe probe = standInCode(file, unit, line);
-            if (inEarlierBranch && unit.depth() >= own.depth()) {
+            if (hasLeftElseBranch && unit.depth() >= own.depth()) {
                 continue;
             }
             if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
-                // The compiler removes a constant condition. The line table then maps it to the instructions of later
-                // statements, which prove nothing about it.
-                int end = file.function(i).stream().mapToInt(Unit::last).max().orElse(line);
-                boolean constant =
-                        table.instructions(file.path(), unit.last() + 1, end).containsAll(probe.instructions());
-                return constant ? Probe.OPTIMISED : probe;
+                return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED : probe;
             }
-            inEarlierBranch |= unit.is(Kind.CONTROL) && unit.depth() < own.depth();
+            // A control unit that gets here has an "else".
+            hasLeftElseBranch |= unit.is(Kind.CONTROL) && unit.depth() < own.depth();
             if (probe.built() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
                 break;
             }
@@ -188,21 +192,36 @@ final class Probes {
         return Probe.OPTIMISED;
     }
 
+    /**
+     * Whether the compiler has removed the condition at an index, as it does with a constant one. The line table then
+     * gives the condition only instructions of the statements after it, which prove nothing about the condition.
+     *
+     * @param probe the instructions that the line table gives the condition
+     * @param line the line that the condition guards
+     */
+    private boolean isRemovedCondition(SourceFile file, int index, Probe probe, int line) {
+        int lineAfterCondition = file.units().get(index).last() + 1;
+        int endOfFunction = file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
+        return table.instructions(file.path(), lineAfterCondition, endOfFunction).containsAll(probe.instructions());
+    }
+
     /** Returns the probe for code that was deleted just before a line: the remaining code next to that place. */
     Probe around(SourceFile file, int line) {
         if (conditionals(file).excludes(line)) {
             return conditionals(file).absence(line);
         }
-        for (int i : file.on(line, Integer.MAX_VALUE).toArray()) {
+        for (int i : unitsFrom(file, line).toArray()) {
             Unit unit = file.units().get(i);
             if (unit.first() < line) {
                 // The deletion was in the middle of this unit.
                 return probeOfUnit(file, i);
             }
             if (unit.depth() > 0) {
+                // The deletion was inside a block.
                 return neighbour(file, headOfEmptiedBranch(file.units(), i), line, /* deletion= */ true);
             }
             if (unit.is(Kind.SIGNATURE)) {
+                // The deletion was between two functions.
                 break;
             }
         }
@@ -222,12 +241,14 @@ final class Probes {
         while (head > 0 && units.get(head).depth() == depth && empty.test(units.get(head))) {
             head--;
         }
-        boolean emptied = head < index
-                && units.get(head).is(Kind.CONTROL)
-                && units.subList(index, units.size()).stream()
-                        .takeWhile(unit -> unit.depth() >= depth)
-                        .allMatch(empty);
-        return emptied ? head : index;
+        boolean isEmptyUpToIndex = head < index && units.get(head).is(Kind.CONTROL);
+        if (!isEmptyUpToIndex) {
+            return index;
+        }
+        boolean restOfBlockIsEmpty = units.subList(index, units.size()).stream()
+                .takeWhile(unit -> unit.depth() >= depth)
+                .allMatch(empty);
+        return restOfBlockIsEmpty ? head : index;
     }
 
     /**
@@ -267,7 +288,7 @@ final class Probes {
         for (int i = index - 1; i >= 0; i--) {
             Unit unit = units.get(i);
             if (unit.is(Kind.SIGNATURE) && conditionals(file).builtWith(line, unit.first())) {
-                return entryProbe(file, file.function(i));
+                return probeOfFunction(file, file.function(i));
             }
             if (endsStraightLine(unit, depth) || (!deletion && unit.jumps())) {
                 break;
@@ -305,11 +326,11 @@ final class Probes {
     Probe uses(SourceFile file, Unit definition) {
         String name = definition.name();
         String key = file.path() + ":" + name;
-        if (name.isEmpty() || uses.containsKey(key) || nesting == MAX_NESTING) {
-            return uses.getOrDefault(key, Probe.NO_CODE);
+        if (name.isEmpty() || usesByDefinition.containsKey(key) || nesting == MAX_NESTING) {
+            return usesByDefinition.getOrDefault(key, Probe.NO_CODE);
         }
         // This placeholder ends the recursion if definitions refer to each other.
-        uses.put(key, Probe.NO_CODE);
+        usesByDefinition.put(key, Probe.NO_CODE);
         nesting++;
         List<Probe> found = findUses(file, definition);
         nesting--;
@@ -319,7 +340,7 @@ final class Probes {
             found.add(Probe.OPTIMISED);
         }
         Probe probe = Probe.any(found.stream());
-        uses.put(key, probe);
+        usesByDefinition.put(key, probe);
         return probe;
     }
 
@@ -353,17 +374,20 @@ final class Probes {
 
     /** Whether a unit refers to a name. Defining it, a field of that name and an include guard do not count. */
     private static boolean refersTo(Unit unit, String name) {
-        int at = unit.words().indexOf(name);
-        return at >= 0
-                && !unit.name().equals(name)
-                && (at == 0 || !unit.words().get(at - 1).matches("\\.|->|ifndef"));
+        int position = unit.words().indexOf(name);
+        if (position < 0 || unit.name().equals(name)) {
+            return false;
+        }
+        boolean isFieldOrIncludeGuard = position > 0 && unit.words().get(position - 1).matches("\\.|->|ifndef");
+        return !isFieldOrIncludeGuard;
     }
 
     /** Returns all instructions of the files whose paths match, or {@link Probe#FILE} if none was compiled. */
     Probe files(Predicate<String> paths) {
-        return tree.inputs().stream().noneMatch(paths)
-                ? Probe.FILE
-                : Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
+        if (tree.inputs().stream().noneMatch(paths)) {
+            return Probe.FILE;
+        }
+        return Probe.any(table.paths().stream().filter(paths).map(path -> ownCode(path, 1, Integer.MAX_VALUE)));
     }
 
     /** Whether the compiler may have seen a line. */
@@ -371,12 +395,18 @@ final class Probes {
         return tree.inputs().contains(file.path()) && !conditionals(file).excludes(line);
     }
 
+    /** Returns the indexes of the units on a line and on all later lines. */
+    private static IntStream unitsFrom(SourceFile file, int line) {
+        return file.on(line, Integer.MAX_VALUE);
+    }
+
     /** Returns the instructions that the line table lists for a range of lines. */
     private Probe ownCode(String path, int first, int last) {
         return Probe.of(table.instructions(path, first, last));
     }
 
+    /** Returns the {@code #if} arms of a file, which tell the lines that the preprocessor has left out. */
     Conditionals conditionals(SourceFile file) {
-        return conditionals.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.options()));
+        return conditionalsByPath.computeIfAbsent(file.path(), unused -> Conditionals.of(file, table, tree.options()));
     }
 }

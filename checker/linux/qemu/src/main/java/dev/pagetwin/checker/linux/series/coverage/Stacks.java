@@ -110,10 +110,10 @@ public final class Stacks {
             if (candidates.size() == 1) {
                 long address = candidates.get(0).address + hex(frame, "offset");
                 // arm64 marks the program counter of an exception with (P).
-                boolean exact = programCounters.contains(group(frame, "frame"))
+                boolean isProgramCounter = programCounters.contains(group(frame, "frame"))
                         || frame.group().endsWith(" (P)");
                 // Any other frame is a return address. Step back to the call, which may be on an earlier line.
-                addresses.put(frame.start(), exact ? address : address - A64.INSTRUCTION_BYTES);
+                addresses.put(frame.start(), isProgramCounter ? address : address - A64.INSTRUCTION_BYTES);
             }
         }
         return addresses;
@@ -137,7 +137,8 @@ public final class Stacks {
     private static String annotate(Matcher frame, List<Source> chain) {
         StringBuilder text = new StringBuilder();
         if (frame.group("register") == null) {
-            for (Source source : chain.subList(0, chain.size() - 1)) {
+            List<Source> inlinedFunctions = chain.subList(0, chain.size() - 1);
+            for (Source source : inlinedFunctions) {
                 text.append(group(frame, "prefix") + source.function + " " + source.line + " [inline]\n");
             }
         }
@@ -154,6 +155,7 @@ public final class Stacks {
         long imageStart = imageStart();
         List<Long> branches = new ArrayList<>();
         for (Symbol function : functions()) {
+            // Kernel addresses are negative as longs, so offsets from the start are compared.
             boolean inImage = function.address - imageStart >= 0 && function.end() - imageStart <= image.limit();
             if (inImage && containsAny(function, instructions)) {
                 branches.addAll(conditionalBranches(function, image, imageStart));
@@ -228,7 +230,7 @@ public final class Stacks {
      * table has no row for the line of such a call.
      *
      * @param statements the addresses at which statements start
-     * @return for the line of each call, the statements that are in the call while the statement before them is not
+     * @return for the line of each inlined call, the addresses at which the code passes from outside that call into it
      * @throws SetupException if addr2line fails
      */
     Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
@@ -249,15 +251,18 @@ public final class Stacks {
         return starts;
     }
 
+    /** Returns the line in the function that owns an address, outside all inlined functions. */
     private static SourceLine outermost(List<Source> chain) {
         return chain.get(chain.size() - 1).line;
     }
 
+    /** Returns the address of an instruction; the inverse of {@link Trace#instruction}. */
     private long addressOf(int instruction) {
         long imageStart = imageStart();
         return imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
     }
 
+    /** Returns the address of the kernel Image's first byte, or 0 if vmlinux lacks that symbol. */
     private long imageStart() {
         List<Symbol> start = symbols().get(ElfSymbol.IMAGE_START);
         return start == null ? 0 : start.get(0).address;
@@ -294,7 +299,10 @@ public final class Stacks {
             // The addresses go into a file, because the sandbox takes at most 9,000 arguments.
             Directories.withTemporary(build.directory(), scratch -> {
                 Path list = Files.write(scratch.resolve("addresses"), hexAddresses);
-                parseSources(run("addr2line", List.of("@" + list, "-a", "-f", "-i", "-p", "-e")), sources);
+                // Print addresses (-a), functions (-f) and inlined calls (-i), one row each (-p), for the vmlinux after
+                // -e.
+                List<String> options = List.of("@" + list, "-a", "-f", "-i", "-p", "-e");
+                parseSources(run("addr2line", options), sources);
             });
         }
         return sources;
@@ -317,6 +325,7 @@ public final class Stacks {
         }
     }
 
+    /** Returns a named group that is known to have matched. */
     private static String group(Matcher match, String name) {
         return String.valueOf(match.group(name));
     }

@@ -30,7 +30,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>{@link Jobs} computes its cache key. A kernel that is already cached is returned at once.
- *   <li>The lock of the release's {@link Workspace} is taken, and a suitable {@link ObjectSet} is made active.
+ *   <li>The lock of the release's {@link Workspace} is taken, and a suitable {@link ObjectSet} is made <em>active</em>.
+ *       A workspace keeps several sets of object files, and make works on the active one.
  *   <li>The version's sources and config are put into the workspace ({@link #configure}).
  *   <li>{@link Make} compiles what is out of date, and the kernel is stored in the cache.
  * </ol>
@@ -43,10 +44,13 @@ final class SeriesBuilds {
     /** The start of the top Makefile. The groups are the major and minor version. */
     private static final Pattern RELEASE = Pattern.compile("(?m)^VERSION *= *(\\d{1,4})\\s+PATCHLEVEL *= *(\\d{1,4})$");
 
+    /** The releases before 6.1, which are not supported. */
+    private static final Pattern TOO_OLD_RELEASE = Pattern.compile("[0-5]\\..*|6\\.0");
+
     /** A C file outside the directories of host programs. */
     private static final Pattern KERNEL_C_FILE = Pattern.compile("(?!scripts/|tools/).*\\.c");
 
-    /** Up to this many files count as a small change, for which the build takes shortcuts. */
+    /** A change of at most this many files is small. The build then skips passes that pay off only for a large one. */
     private static final int FEW_FILES = 30;
 
     private final BuildCache cache;
@@ -57,9 +61,10 @@ final class SeriesBuilds {
     private final Jobs jobs;
     /** The job that builds the base. */
     private final Job base;
+    /** A digest of all code that a build of this series may run on the host; see {@link Jobs#lineage}. */
     private final String lineage;
 
-    /** A digest of what decides the objects, besides the sources and the config. */
+    /** A digest of the compiler, the linker and their options. Objects are reused only if it is the same. */
     private final String toolsDigest;
 
     /** The files that this run had to update in the base, because the workspace last held another tree. */
@@ -102,7 +107,8 @@ final class SeriesBuilds {
                 tools.run(empty, "ld", "--version").orThrow("the toolchain does not run: "));
         Snapshot disk = new Snapshot(tree, cache.use(BuildCache.Kind.INDEXES, Digest.of(tree.toString())), progress);
         // The user's options are part of the key: two requests can give the same config, but different notes or errors.
-        jobs = new Jobs(tree, disk, release, series, config, toolsDigest + Make.layoutRecipe() + config.user());
+        String otherKeyInputs = toolsDigest + Make.layoutRecipe() + config.user();
+        jobs = new Jobs(tree, disk, release, series, config, otherKeyInputs);
         base = jobs.of(series.base(), /* lineage= */ "");
         lineage = jobs.lineage(base);
     }
@@ -124,8 +130,7 @@ final class SeriesBuilds {
                     tree + ": is not the top of a Linux source tree: no Makefile has VERSION and PATCHLEVEL");
         }
         String release = matcher.group(1) + "." + matcher.group(2);
-        boolean isTooOld = release.matches("[0-5]\\..*|6\\.0");
-        if (isTooOld) {
+        if (TOO_OLD_RELEASE.matcher(release).matches()) {
             throw new BadInput(tree + ": found Linux " + release + ", expected 6.1 or newer");
         }
         return release;
@@ -135,6 +140,7 @@ final class SeriesBuilds {
         return new CompileTests(this, jobs, cache);
     }
 
+    /** Returns the description of a version's build: its sources, its config and its cache key. */
     Job job(Overlay version) throws IOException {
         return version.equals(series.base()) ? base : jobs.of(version, lineage);
     }
@@ -149,6 +155,9 @@ final class SeriesBuilds {
         return base.config().text(base.added());
     }
 
+    /**
+     * Returns the workspace's object set for these tools and the base's config. It may hold the build of an older base.
+     */
     private ObjectSet baseObjects() {
         return workspace.base(toolsDigest, baseRequest());
     }
@@ -178,7 +187,7 @@ final class SeriesBuilds {
         }
     }
 
-    /** Does some work on a new copy of the base's objects, unless its result is cached. */
+    /** Does some work on a throwaway copy of the base's objects, unless {@code cached} says that its result exists. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
         runLockedUnlessCached(cached, locked -> {
             // Check the host's tools first, so that a missing one is not reported as a problem of a patch.
@@ -203,7 +212,7 @@ final class SeriesBuilds {
         Path kernel = kernelDirectory(job(series.patched()));
         runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
             // If the base cannot even generate its headers, its own build will report that.
-            if (isSmallRebase() || !compilesInBase(Set.of())) {
+            if (isSmallRebase() || !canGenerateBaseHeaders()) {
                 return;
             }
             try {
@@ -229,12 +238,17 @@ final class SeriesBuilds {
         return rebased.size() <= FEW_FILES && rebased.stream().allMatch(Jobs::isSource);
     }
 
+    private boolean canGenerateBaseHeaders() throws IOException {
+        return compilesInBase(Set.of());
+    }
+
     /** Whether these files compile in the base. With no files, whether the base can generate its headers. */
     private boolean compilesInBase(Set<String> sources) throws IOException {
         try {
             compileOnly(series.base(), sources);
             return true;
-        } catch (BadInput reportedByTheBuild) {
+        } catch (BadInput e) {
+            // The real build of the base will report this error.
             return false;
         }
     }
@@ -255,12 +269,12 @@ final class SeriesBuilds {
     Build build(Overlay version) throws IOException {
         Job job = job(version);
         Path kernel = kernelDirectory(job);
-        AtomicInteger compiled = new AtomicInteger();
+        AtomicInteger compiledFiles = new AtomicInteger();
         runLockedUnlessCached(() -> CachedKernel.isIntact(kernel), locked -> {
             updateBaseAndUseObjects(version);
-            compiled.set(compile(job));
+            compiledFiles.set(compile(job));
         });
-        return CachedKernel.read(kernel, compiled.get());
+        return CachedKernel.read(kernel, compiledFiles.get());
     }
 
     /**
@@ -270,6 +284,29 @@ final class SeriesBuilds {
     DebugInfo debugInfo(List<Path> paths) throws IOException {
         Build kernel = build(series.patched());
         Job job = job(series.patched());
+        List<String> files = findCFiles(kernel, paths);
+        DebugInfo info =
+                new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
+        runLockedUnlessCached(() -> Files.exists(info.directory()), locked -> {
+            updateBaseAndUseObjects(series.patched());
+            boolean objectsAreUpToDate = workspace.active().get(State.BUILT).equals(job.key());
+            if (!objectsAreUpToDate) {
+                compile(job);
+            }
+            workspace.useScratch(workspace.active());
+            Make make = configure(job, job.strict()).make();
+            make.addDebugInfo(files.stream().filter(this::hasObject).toList());
+            info.keep(workspace.objects(), job.sources());
+        });
+        return info;
+    }
+
+    /**
+     * Returns the C files below some paths from which a kernel is built.
+     *
+     * @throws BadInput if a path has none
+     */
+    private static List<String> findCFiles(Build kernel, List<Path> paths) throws IOException {
         List<String> files = kernel.inputs().stream()
                 .filter(file -> file.endsWith(".c") && paths.stream().anyMatch(Path.of(file)::startsWith))
                 .sorted()
@@ -280,20 +317,7 @@ final class SeriesBuilds {
                         "--debug-info: this kernel is built from no C file in " + path + "; try mm/rmap.c or mm");
             }
         }
-        DebugInfo info =
-                new DebugInfo(kernel, cache.use(BuildCache.Kind.RESULTS, Digest.of(job.key(), "debug " + files)));
-        runLockedUnlessCached(() -> Files.exists(info.directory()), locked -> {
-            updateBaseAndUseObjects(series.patched());
-            if (!workspace.active().get(State.BUILT).equals(job.key())) {
-                compile(job);
-            }
-            workspace.useScratch(workspace.active());
-            configure(job, job.strict())
-                    .make()
-                    .addDebugInfo(files.stream().filter(this::hasObject).toList());
-            info.keep(workspace.objects(), job.sources());
-        });
-        return info;
+        return files;
     }
 
     /** Activates the objects for a version. A series copies the base's objects, so these are updated first. */
@@ -309,7 +333,8 @@ final class SeriesBuilds {
         try {
             useObjects(series.base());
             compile(base);
-        } catch (BadInput theSeriesMayFixIt) {
+        } catch (BadInput e) {
+            // The series may fix the error, so its build goes on, unless the user has asked to stop.
             progress.checkStop();
         }
     }
@@ -324,13 +349,13 @@ final class SeriesBuilds {
             workspace.useBase(toolsDigest, baseRequest());
             return;
         }
-        Optional<ObjectSet> withHeaders = hasBaseObjects()
+        Optional<ObjectSet> adaptedToHeaders = hasBaseObjects()
                 ? new HeaderObjects(this, jobs, workspace).prepare(baseObjects(), version)
                 : Optional.empty();
-        if (withHeaders.isPresent()) {
+        if (adaptedToHeaders.isPresent()) {
             // Which objects are reused depends on this version's headers, so the set's key includes them.
-            workspace.useSeries(
-                    withHeaders.get(), Digest.of(lineage, jobs.executed(version).toString()), jobs.changed(version));
+            String key = Digest.of(lineage, jobs.executed(version).toString());
+            workspace.useSeries(adaptedToHeaders.get(), key, jobs.changed(version));
         } else {
             workspace.useSeries(baseObjects(), lineage, jobs.changed(version));
         }
@@ -362,11 +387,16 @@ final class SeriesBuilds {
             editedInBase.addAll(edited);
         }
         Path config = workspace.config();
-        String before = StateFiles.read(config);
+        String configBefore = StateFiles.read(config);
         List<String> notes =
                 new Configurator(make, job.config()).configure(job.sources().files(), job.added());
-        boolean sameRules = before.equals(StateFiles.read(config)) && job.sources().files().keySet().containsAll(edited);
+        boolean sameRules = configBefore.equals(StateFiles.read(config)) && deletesNoFile(job, edited);
         return new Configured(make, notes, edited, sameRules);
+    }
+
+    /** Whether all edited files still exist in a job's sources. */
+    private static boolean deletesNoFile(Job job, Set<String> edited) throws IOException {
+        return job.sources().files().keySet().containsAll(edited);
     }
 
     /** Builds a kernel from the active objects and caches it. Returns the number of files compiled. */
@@ -393,23 +423,32 @@ final class SeriesBuilds {
     }
 
     /**
-     * Whether {@link Make#relink} can replace a whole make after these edits. Each edited file must be a C file that is
-     * either only compiled into the kernel, or left out by the config and included by no other file.
-     * {@link Make#relink} itself notices if a host program reads one.
+     * Whether the quick {@link Make#relink}, which compiles the edited files and links, can replace a whole make. Each
+     * edited file must be a C file of one of two kinds:
+     *
+     * <ul>
+     *   <li>it is compiled into the kernel, and is no part of a program that the build runs on the host; or
+     *   <li>the config leaves it out, and no other file includes it.
+     * </ul>
+     *
+     * <p>{@link Make#relink} itself notices if a host program reads an edited file.
      */
     private boolean canRelink(Set<String> edited) throws IOException {
         if (edited.size() > FEW_FILES) {
             return false;
         }
-        // What remains in this set must be files that the kernel does not use at all.
+        // Set aside the files that are simply compiled into the kernel. The kernel must not use the others at all.
         Set<String> others = new TreeSet<>(edited);
         others.removeIf(path -> Jobs.isOnlyCompiled(path) && hasObject(path));
         if (others.isEmpty()) {
             return true;
         }
         BuildRecords records = new BuildRecords(workspace);
-        return others.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))
-                && Collections.disjoint(others, records.inputs(records.targets(tools)));
+        if (!others.stream().allMatch(path -> KERNEL_C_FILE.matcher(path).matches() && !hasObject(path))) {
+            return false;
+        }
+        // A C file without an object of its own may still be included by another file.
+        return Collections.disjoint(others, records.inputs(records.targets(tools)));
     }
 
     /**

@@ -65,10 +65,15 @@ public final class Snapshot {
     /** The stamp of a file that is younger than this is not trusted. */
     private static final int RECENT_SECONDS = 2;
 
+    /** The most paths on one command line of sha256sum. */
     private static final int FILES_PER_COMMAND = 1000;
+
+    /** The time limit for one run of find or sha256sum. */
+    private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(30);
 
     private final Path tree;
     private final Overlay overlay;
+    /** The directory that remembers digests between runs: of each stamp, and of each whole version. */
     private final Path index;
     private final BuildProgress progress;
     /** The output of {@link #list}. */
@@ -106,6 +111,7 @@ public final class Snapshot {
         this.disk = disk;
     }
 
+    /** Whether no arm64 Image is made from this file; see {@link #UNUSED}. */
     static boolean isUnused(String path) {
         return UNUSED.matcher(path).matches();
     }
@@ -121,7 +127,9 @@ public final class Snapshot {
         try (Stream<Path> top = Files.list(tree)) {
             top.filter(TreeFiles::isSource).map(Directories::name).sorted().forEach(command::add);
         }
+        // Do not enter hidden directories, or those of generated headers.
         String skipGenerated = "-type d ( -name .* -o -path include/config -o -path *include/generated ) -prune -o";
+        // For each file or link, print INODE:SIZE:CTIME.
         String printStamp = "( -type f -o -type l ) -printf %i:%s:%C@";
         // A very recent file could change again within one tick of its ctime. So its stamp gets a random suffix, and no
         // later run trusts its digest.
@@ -130,7 +138,7 @@ public final class Snapshot {
         String printPath = "-printf \\0%p\\0";
         String expression = String.join(" ", skipGenerated, printStamp, markRecent, printPath);
         command.addAll(List.of(expression.split(" ")));
-        Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, Duration.ofMinutes(30));
+        Subprocess.Result result = new Subprocess(command).in(tree).run(scratch, COMMAND_TIMEOUT);
         if (!result.succeeded()) {
             throw new BadInput(tree + ": cannot be read, " + result.errorLine());
         }
@@ -190,31 +198,32 @@ public final class Snapshot {
     /** Returns the digest of each source in the user's tree. Only files with a new stamp are read. */
     private SortedMap<String, String> filesOnDisk() throws IOException {
         Map<String, String> stampByPath = sourceStamps();
-        Map<String, String> knownByStamp = StateFiles.readMap(index.resolve("stamps"));
-        List<String> unknown = new ArrayList<>();
+        Map<String, String> oldDigestByStamp = StateFiles.readMap(index.resolve("stamps"));
+        List<String> pathsToHash = new ArrayList<>();
         stampByPath.forEach((path, stamp) -> {
-            if (!knownByStamp.containsKey(stamp) && !Files.isSymbolicLink(tree.resolve(path))) {
-                unknown.add(path);
+            if (!oldDigestByStamp.containsKey(stamp) && !Files.isSymbolicLink(tree.resolve(path))) {
+                pathsToHash.add(path);
             }
         });
-        Map<String, String> freshByPath = hashFiles(unknown);
-        Map<String, String> byStamp = new HashMap<>(2 * stampByPath.size());
-        SortedMap<String, String> byPath = new TreeMap<>();
+        Map<String, String> newDigestByPath = hashFiles(pathsToHash);
+        Map<String, String> digestByStamp = new HashMap<>(2 * stampByPath.size());
+        SortedMap<String, String> digestByPath = new TreeMap<>();
         for (Map.Entry<String, String> file : stampByPath.entrySet()) {
             progress.checkStop();
             String path = file.getKey();
-            String digest = freshByPath.containsKey(path) ? freshByPath.get(path) : knownByStamp.get(file.getValue());
+            String stamp = file.getValue();
+            String digest = newDigestByPath.containsKey(path) ? newDigestByPath.get(path) : oldDigestByStamp.get(stamp);
             if (digest == null) {
                 // A symbolic link, or a file that sha256sum could not read.
                 digest = digest(read(tree, Overlay.NONE, path));
             }
-            byStamp.put(file.getValue(), digest);
-            byPath.put(path, digest);
+            digestByStamp.put(stamp, digest);
+            digestByPath.put(path, digest);
         }
-        if (!byStamp.equals(knownByStamp)) {
-            StateFiles.writeMap(index.resolve("stamps"), byStamp);
+        if (!digestByStamp.equals(oldDigestByStamp)) {
+            StateFiles.writeMap(index.resolve("stamps"), digestByStamp);
         }
-        return byPath;
+        return digestByPath;
     }
 
     /** Returns the stamp of each file in the listing, without unused files and build products. */
@@ -228,8 +237,10 @@ public final class Snapshot {
         String[] fields = listing.split("\0");
         Map<String, String> listed = new LinkedHashMap<>(fields.length);
         for (int i = 0; i + 1 < fields.length; i += 2) {
-            if (!isUnused(fields[i + 1])) {
-                listed.put(fields[i + 1], fields[i]);
+            String stamp = fields[i];
+            String path = fields[i + 1];
+            if (!isUnused(path)) {
+                listed.put(path, stamp);
             }
         }
         Map<String, String> sources = new LinkedHashMap<>(listed);
@@ -250,8 +261,9 @@ public final class Snapshot {
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
             String output = new Subprocess(command)
                     .in(tree)
-                    .run(index, Duration.ofMinutes(30))
+                    .run(index, COMMAND_TIMEOUT)
                     .out();
+            // Each line is "HASH  PATH" and a NUL.
             // If sha256sum was killed, its last line may name only the start of a path.
             String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);
             for (String line : wholeLines.split("\0")) {
@@ -297,10 +309,10 @@ public final class Snapshot {
                 return false;
             }
             Instant changed = ctime.toInstant();
-            // find prints ten decimal places.
+            // Write the stamp as find does, which prints the ctime with ten decimal places.
             String time = String.format(Locale.ROOT, "%d.%09d0", changed.getEpochSecond(), changed.getNano());
-            return (stat.get("ino") + ":" + stat.get("size") + ":" + time)
-                    .equals(sourceStamps().get(path));
+            String stamp = stat.get("ino") + ":" + stat.get("size") + ":" + time;
+            return stamp.equals(sourceStamps().get(path));
         } catch (IOException vanished) {
             return false;
         }
@@ -335,6 +347,7 @@ public final class Snapshot {
         return new Overlay.Entry(kind(file), Files.readString(file, ISO_8859_1));
     }
 
+    /** Returns a file's digest: the first letter of its kind, and then a hash of its contents. */
     private static String digest(Overlay.Entry entry) {
         return entry.kind().name().charAt(0) + Digest.of(entry.text().getBytes(ISO_8859_1));
     }

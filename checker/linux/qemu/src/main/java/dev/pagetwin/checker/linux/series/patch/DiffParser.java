@@ -32,14 +32,20 @@ final class DiffParser {
     /** An intact hunk header, such as {@code @@ -1,3 +1,4 @@}. */
     private static final Pattern HUNK = Pattern.compile("@@ -\\d{1,9}(,\\d{1,9})? \\+\\d{1,9}(,\\d{1,9})? @@");
 
-    /** What is left of a damaged hunk header. Coccinelle's {@code @@} lines have no numbers, and do not match. */
+    /**
+     * What is left of a damaged hunk header, such as {@code @ -1,3 +1,4}, {@code @@ -} or {@code 3 +1,4 @@}. The
+     * {@code @@} lines of a Coccinelle script have no numbers, and do not match.
+     */
     private static final Pattern HUNK_REMAINS = Pattern.compile("@+ *[-+]?\\d+[, ].*\\d|@@+ *-|[-+\\d, ]*\\d @@");
 
     /** The lines that may follow {@code diff --git}. */
     private static final Pattern GIT_METADATA = Pattern.compile(
             "(old|new|new file|deleted file) mode |(rename|copy) (from|to) |(dis)?similarity index |index ");
 
-    /** An index line for a change of contents: neither side is git's empty blob, by SHA-1 or SHA-256. */
+    /**
+     * A line such as {@code index 1a2b3c4..5d6e7f8} that promises hunks, because neither side is an empty file. The two
+     * excluded hashes are those of git's empty blob, in SHA-1 and SHA-256.
+     */
     private static final Pattern CONTENT_INDEX = Pattern.compile("index (?!.*\\b(e69de29|473a0f4))");
 
     /** The lines with which a file's changed contents may begin. */
@@ -91,19 +97,25 @@ final class DiffParser {
         BELOW_HUNK
     }
 
+    /** The whole text, as it was given. */
     private final String original;
     /** The number of the text's first line in the user's file, for messages; 0 if unknown. */
     private final int firstLine;
+    /** The lines of the text. The parser repairs their indentation in place. */
     private final List<String> lines;
     /** The headers and hunks so far. */
     private final StringBuilder accepted = new StringBuilder();
+    /** The files that the accepted headers name, relative to the tree. */
     private final Set<String> paths = new TreeSet<>();
+    /** The skipped pieces of text that might be lost changes, for a note to the user. */
     private final List<String> strays = new ArrayList<>();
 
     /** The files that a diffstat names. */
     private final Set<String> diffstatPaths = new TreeSet<>();
 
+    /** Where the current line stands, relative to the last hunk. */
     private Place place = Place.MESSAGE;
+    /** Whether the text has a binary patch. The {@link Diff} then gets the whole original text. */
     private boolean binary;
     /** The index of the current line. */
     private int position;
@@ -111,9 +123,15 @@ final class DiffParser {
     DiffParser(String original, int firstLine) {
         this.original = original;
         this.firstLine = firstLine;
+        // Split after each newline, so that the lines keep it.
         this.lines = new ArrayList<>(List.of(original.split("(?<=\n)")));
     }
 
+    /**
+     * Reads the whole text.
+     *
+     * @throws BadInput if it has a damaged diff, or one in another format than {@code diff -u}
+     */
     Diff parse() {
         while (position < lines.size()) {
             unindent();
@@ -147,10 +165,7 @@ final class DiffParser {
         if (indent.isEmpty() || !startsDiff) {
             return;
         }
-        if (place == Place.MESSAGE
-                && lines.stream()
-                        .skip(position)
-                        .anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt())) {
+        if (place == Place.MESSAGE && hasUnindentedDiffBelow()) {
             // A diff without indentation follows, so this one is only quoted in the commit message.
             return;
         }
@@ -159,11 +174,16 @@ final class DiffParser {
         }
     }
 
+    private boolean hasUnindentedDiffBelow() {
+        return lines.stream().skip(position).anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt());
+    }
+
     /**
      * Reads a {@code diff --git} line and its metadata. Hunks must follow, unless the metadata shows that the contents
      * stay the same or are empty, as for a rename or a change of mode.
      */
     private void readGitHeader() {
+        // The words after "diff" and "--git" are the old and the new path.
         WORD.matcher(current()).results().skip(2).map(MatchResult::group).forEach(this::addPath);
         acceptLine();
         boolean needsContent = !startsWith(GIT_METADATA);
@@ -194,6 +214,7 @@ final class DiffParser {
         place = Place.NEXT_TO_HUNK;
     }
 
+    /** Accepts a {@code ---} or {@code +++} line, and records its path. */
     private void acceptFileHeader(String header) {
         Matcher name = NAME.matcher(header.substring("+++".length()));
         if (name.find()) {
@@ -218,8 +239,7 @@ final class DiffParser {
         int oldLinesLeft = ranges.oldCount();
         int newLinesLeft = ranges.newCount();
         acceptLine();
-        while (position < lines.size()
-                && (oldLinesLeft > 0 || newLinesLeft > 0 || current().startsWith("\\"))) {
+        while (position < lines.size() && (oldLinesLeft > 0 || newLinesLeft > 0 || isAtNoNewlineRemark())) {
             restoreContextSpace();
             switch (current().charAt(0)) {
                 case ' ' -> {
@@ -238,10 +258,16 @@ final class DiffParser {
             }
             acceptLine();
         }
-        // Editors cut empty context lines off the end of a file, and GNU patch puts them back.
+        // If the text ends with equally many old and new lines missing, these may be empty context lines that an editor
+        // has cut off. GNU patch puts them back.
         if (oldLinesLeft != newLinesLeft) {
             throw unexpected(expected);
         }
+    }
+
+    /** Whether the current line is diff's remark "No newline at end of file", which starts with a backslash. */
+    private boolean isAtNoNewlineRemark() {
+        return current().startsWith("\\");
     }
 
     /** Puts back the leading space of a context line, which mailers and editors drop before white space. */
@@ -267,7 +293,7 @@ final class DiffParser {
             diffstatPaths.add(String.valueOf(diffstat.group(1)));
         }
         String text = current().strip();
-        // A line with a leading space may be an empty context line, and so does not end the hunk's neighbourhood.
+        // A blank line with a leading space may be a context line of the hunk, so it does not count as empty.
         boolean isEmptyLine = text.isEmpty() && !current().startsWith(" ");
         if (startsWith(END_OF_DIFF) && !startsWith(FILE_HEADER)) {
             place = Place.MESSAGE;
@@ -288,7 +314,7 @@ final class DiffParser {
         if (startsWith(HUNK)) {
             throw unexpected("a file header or the last line of a hunk before it");
         }
-        // The nearer a line is to a hunk, the less it needs to look like a hunk header.
+        // Close to a hunk, a weaker likeness to a hunk header is enough to refuse the line.
         String text = current().strip();
         boolean isDamagedHunkHeader = startsWith(HUNK_REMAINS)
                 || (place == Place.NEXT_TO_HUNK && text.contains("@@"))
@@ -297,6 +323,7 @@ final class DiffParser {
             throw unexpected("a hunk header such as @@ -1,3 +1,4 @@");
         }
         if (place != Place.MESSAGE && current().startsWith("--- a/") && !line(position + 1).startsWith("+++ ")) {
+            // Point the message at the line that should have been the +++ line.
             position++;
             throw unexpected("the +++ line of a file header");
         }
@@ -342,6 +369,7 @@ final class DiffParser {
         return new BadInput(where + "found " + found + ", expected " + expected);
     }
 
+    /** Copies the current line to the input for GNU patch, and moves on. */
     private void acceptLine() {
         accepted.append(current());
         position++;

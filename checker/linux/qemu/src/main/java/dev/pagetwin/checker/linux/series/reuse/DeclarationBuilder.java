@@ -14,6 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Collects the tokens of one top-level {@link Declaration} of preprocessed C, as {@link Preprocessed} feeds them in,
  * and notices where the declaration ends. It is no C parser: it only counts brackets and looks for a few patterns.
+ * The purpose is to reuse an object file after a header has changed, if the change is only in declarations that the
+ * object does not use.
  *
  * <p>Its main question is whether the declaration is <em>removable</em>, which means that it has no effect on the
  * object unless other code names it. That is judged from the <em>outline</em>: the tokens outside all brackets and
@@ -26,7 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * extern int v[4];                          extern int v [ ;
  * </pre>
  *
- * <p>Everything else counts as always live, which is the safe answer: it can only cause an object to be compiled.
+ * <p>Every other declaration is taken to affect the object. That is the safe answer: at worst, the object is compiled
+ * again.
  *
  * <p>The builder also notes whether a value of {@code __COUNTER__} may reach the object. The preprocessor has replaced
  * that macro by the word {@link Preprocessed#COUNTER}, so a change of its real value would be invisible here.
@@ -60,17 +63,22 @@ final class DeclarationBuilder {
     private static final Pattern BUG_LINE = Pattern.compile("(b - \\.; \\.short )(\\d{1,5});");
 
     /** The counter on its own or as part of a number, but not as the end of a name. */
-    private static final Pattern UNPASTED_COUNTER = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
+    private static final Pattern COUNTER_AS_VALUE = Pattern.compile("\\b(\\d\\w*)?" + Preprocessed.COUNTER);
     /**
      * The value of {@link #attributeDepth} and {@link #asmDepth} outside those constructs. No real depth reaches it.
      */
     private static final int OUTSIDE = Integer.MAX_VALUE;
 
+    /** The source file in which the declaration begins. */
     private final String file;
     private final int firstLine;
     /** All tokens so far, each followed by a space. */
     private final StringBuilder text = new StringBuilder();
-    /** A note for each new source line: its offset in {@link #text}, and its distance from the first line. */
+    /**
+     * Records where the source lines begin in {@link #text}, so that declarations with other line breaks can be told
+     * apart. {@code "17+2 "} means that the text from offset 17 on is 2 lines below the first line. {@code "17 a.h:9 "}
+     * means that it is from line 9 of another file.
+     */
     private final StringBuilder layout = new StringBuilder();
     /** All identifiers so far. */
     private final Set<String> mentions = new HashSet<>();
@@ -86,6 +94,7 @@ final class DeclarationBuilder {
      */
     private @Nullable List<String> statementStart;
 
+    /** The latest line of {@link #file} that has given a token. */
     private int lastLine;
     /** The length of {@link #text} up to the top-level opening brace; 0 if there is none yet. */
     private int headLength;
@@ -131,12 +140,14 @@ final class DeclarationBuilder {
     /** Adds an identifier, a keyword or a number. */
     void addWord(String word) {
         if (word.equals("__attribute__") || word.equals("__attribute")) {
+            // The minimum keeps the depth of the outer attribute if attributes are nested.
             attributeDepth = Math.min(attributeDepth, depth + 1);
         } else if (ASM.contains(word)) {
             asmDepth = depth + 1;
             // Assembly outside a function body is emitted in any case, or renames a symbol.
             hasEffect |= depth == 0;
         } else if (isInAttribute()) {
+            // gcc accepts both "used" and "__used__".
             hasEffect |= ATTRIBUTES_WITH_EFFECT.contains(word.replace("__", ""));
         }
         // A counter at the end of a name only makes the name unique. In a number or on its own, it is a value.
@@ -154,7 +165,7 @@ final class DeclarationBuilder {
     void addLiteral(String literal) {
         if (depth == asmDepth) {
             // The literal is the text of an asm statement.
-            usesCounter |= hasUnpastedCounter(literal);
+            usesCounter |= usesCounterAsValue(literal);
             append(literal.contains("__bug_table") ? withRelativeBugLine(literal) : literal);
             return;
         }
@@ -173,9 +184,9 @@ final class DeclarationBuilder {
     }
 
     /** Whether assembly uses the counter as a value. At the end of a label it only makes the label unique. */
-    private static boolean hasUnpastedCounter(String token) {
+    private static boolean usesCounterAsValue(String token) {
         return token.contains(Preprocessed.COUNTER)
-                && UNPASTED_COUNTER.matcher(token).find();
+                && COUNTER_AS_VALUE.matcher(token).find();
     }
 
     /**
@@ -183,8 +194,10 @@ final class DeclarationBuilder {
      * moved then keeps its text, and {@link MovedLines} corrects the number in the object.
      */
     private String withRelativeBugLine(String assembly) {
-        return BUG_LINE.matcher(assembly)
-                .replaceAll(match -> "$1+" + (Integer.parseInt(String.valueOf(match.group(2))) - firstLine));
+        return BUG_LINE.matcher(assembly).replaceAll(match -> {
+            int line = Integer.parseInt(String.valueOf(match.group(2)));
+            return "$1+" + (line - firstLine);
+        });
     }
 
     /** Adds a bracket or an operator, and returns whether it ends the declaration. */
@@ -286,17 +299,19 @@ final class DeclarationBuilder {
      * @param words a pool through which equal identifiers share one string, which saves most of the memory
      */
     Declaration build(Map<String, String> words) {
-        List<String> shared = new ArrayList<>(mentions);
-        shared.replaceAll(word -> words.computeIfAbsent(word, first -> first));
+        List<String> pooledMentions = new ArrayList<>(mentions);
+        pooledMentions.replaceAll(word -> words.computeIfAbsent(word, first -> first));
         boolean isType = outline.contains("{") && !outline.contains("(") && !outline.contains("=");
         // Here a counter matters even at the end of a name, as a function's name is data in kallsyms and __func__.
-        boolean counterInName = isFunctionDefinition() && outlineFromEnd(3).contains(Preprocessed.COUNTER);
+        // The outline of a function definition ends in its name, the parenthesis and the brace.
+        String functionName = isFunctionDefinition() ? outlineFromEnd(3) : "";
+        boolean counterInName = functionName.contains(Preprocessed.COUNTER);
         return new Declaration(
                 text.toString(),
                 layout.toString(),
                 headLength == 0 ? text.length() : headLength,
                 nameIfRemovable(),
-                shared,
+                pooledMentions,
                 tags,
                 declaredTags(),
                 isType,
@@ -313,7 +328,8 @@ final class DeclarationBuilder {
         }
         boolean hasParentheses = outline.contains("(");
         // The variable "struct s (*p);" has the outline "struct s ( ;", which would pass for a prototype of s.
-        if (hasParentheses && TAG_KEYWORDS.contains(outlineFromEnd(4))) {
+        String wordBeforeName = outlineFromEnd(4);
+        if (hasParentheses && TAG_KEYWORDS.contains(wordBeforeName)) {
             return "";
         }
         Matcher shape = (hasParentheses ? FUNCTION : EXTERN_VARIABLE).matcher(String.join(" ", outline));

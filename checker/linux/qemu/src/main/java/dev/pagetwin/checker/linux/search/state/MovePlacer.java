@@ -1,0 +1,139 @@
+package dev.pagetwin.checker.linux.search.state;
+
+import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
+import dev.pagetwin.checker.litmus.syscall.Arg;
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Errors;
+import dev.pagetwin.checker.litmus.syscall.Memory;
+import dev.pagetwin.checker.litmus.syscall.Range;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
+import java.util.List;
+
+/**
+ * Turns a {@link Move} into a call with real page numbers, for {@link AddressSpace#place}. A move names its pages
+ * relative to the folio under test, such as "the head page", and its destination as a window of the {@link Mapping}.
+ *
+ * @param memory the specification's state before the move
+ * @param earlierCalls the calls that led to that state
+ */
+record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
+    /** The index in {@link Mapping#windows} of the window that directly follows the first. */
+    private static final int ADJACENT_WINDOW = 1;
+
+    /** The index in {@link Mapping#windows} of the window that is not aligned to the folio's size. */
+    private static final int MISALIGNED_WINDOW = 2;
+
+    /** The number of pages to which an access to a very large folio is cut, to save time. */
+    private static final int SHORTENED_ACCESS_PAGES = 2;
+
+    /**
+     * Returns the call for a move, with the error that it must return, if any. {@code folio} is where the folio is now.
+     */
+    Call place(Move move, Range folio) {
+        boolean hasOwnAddresses = move.part() == Part.GIVEN;
+        Call call = move.type() == CallType.MMAP && !hasOwnAddresses ? applyToFirstMmap(move.call()) : move.call();
+        if (hasOwnAddresses || !memory.alive(call.mm())) {
+            return call;
+        }
+
+        Range range = pagesOf(move, folio);
+        int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
+        int to = destination(move, range, folio);
+        boolean isAnonymousMmap = call.type() == CallType.MMAP && !Mapping.mapsFile(call);
+        int swapDevice = call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
+        // Migrations alternate between the two NUMA nodes, so that each one moves the pages.
+        long migrations = earlierCalls.stream()
+                .filter(earlier -> earlier.type() == CallType.MIGRATE)
+                .count();
+        // A call ignores the arguments that its type does not take.
+        Call placed = AddressSpace.on(call, range)
+                .with(Arg.OFF, isAnonymousMmap ? 0 : offset)
+                .with(Arg.TO, to)
+                .with(Arg.GROW, move.to() == Move.Destination.WITHIN)
+                .with(Arg.NODE, migrations % 2 == 0)
+                .with(Arg.CHILD, freeProcessNumber())
+                .with(Arg.SWAP, swapDevice);
+        return memory.unchecked() ? placed : Errors.expecting(memory, placed);
+    }
+
+    /** Returns the file offset, in pages, for a move on {@code range}, which begins in {@code vma}. */
+    private static int fileOffset(Move move, Range range, Range folio, Vma vma) {
+        if (vma.fileBacked()) {
+            return vma.offset();
+        }
+        return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
+    }
+
+    /** Returns the page to which a move takes {@code range}. Calls that move no pages ignore it. */
+    private int destination(Move move, Range range, Range folio) {
+        int indexInFolio = range.va() - folio.va();
+        return switch (move.to()) {
+            case BESIDE -> windowStart(ADJACENT_WINDOW, folio) + indexInFolio;
+            case FAR -> windowStart(MISALIGNED_WINDOW, folio) + indexInFolio;
+            case WITHIN -> {
+                // mremap grows the VMA in place. Other calls move a page to the other end of the folio.
+                if (move.type() == CallType.MREMAP) {
+                    yield range.va();
+                }
+                yield indexInFolio == 0 ? folio.end() - 1 : folio.va();
+            }
+        };
+    }
+
+    /**
+     * Returns the mmap that a move stands for. The move's arguments are changes to the mmap that first mapped the
+     * folio. An argument that has the same value in both is reset to 0, its default. So {@code mmap mte=yes} maps a
+     * tagged folio again without tags, and an untagged one with tags.
+     */
+    private Call applyToFirstMmap(Call changes) {
+        Call mmap = mapping.mmap();
+        for (Arg arg : CallType.MMAP.args()) {
+            if (changes.has(arg)) {
+                mmap = mmap.with(arg, mmap.get(arg) == changes.get(arg) ? 0 : changes.get(arg));
+            }
+        }
+        return mmap;
+    }
+
+    /** Returns the pages that a move acts on. */
+    private Range pagesOf(Move move, Range folio) {
+        int size = folio.len();
+        Range range = switch (move.part()) {
+            case WHOLE, GIVEN -> folio;
+            case HEAD -> folio.page(0);
+            case MIDDLE -> folio.page(size / 2);
+            case TAIL -> folio.page(size - 1);
+            case INNER -> move.type().takes(Arg.LEN) ? middleHalf(folio) : folio.page(size / 2);
+            // The pages after the first window, moved down if they would exceed the program's addresses.
+            case NEXT -> new Range(folio.mm(), Math.min(size, memory.pages() - size), size);
+        };
+        if (move.type().access() && size > AddressSpace.MAX_ACCESSED_PAGES) {
+            return new Range(range.mm(), range.va(), Math.min(range.len(), SHORTENED_ACCESS_PAGES));
+        }
+        return range;
+    }
+
+    /** Returns the folio without its first and last quarter. */
+    private static Range middleHalf(Range folio) {
+        return new Range(folio.mm(), folio.va() + folio.len() / 4, (folio.len() + 1) / 2);
+    }
+
+    /**
+     * Returns the first page of a window, or of the last window if the mapping has fewer. If the folio is there
+     * already, returns page 0, so that the folio moves back to the first window.
+     */
+    private int windowStart(int index, Range folio) {
+        int va = mapping.windows().get(Math.min(index, mapping.windows().size() - 1));
+        return va == folio.va() ? 0 : va;
+    }
+
+    /** Returns the number for the child of a fork: the first that is not in use, or else the last. */
+    private int freeProcessNumber() {
+        int mm = 0;
+        while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {
+            mm++;
+        }
+        return mm;
+    }
+}
