@@ -28,8 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>chain</em>. A <em>turn</em> is one job that follows one state.
  *
  * <p>There are far more such states than a budget can follow, so they are ordered by what is new about them; see
- * {@link Rank}. A difference is described by the <em>facts</em> about the pages, such as a flag, that only one of the
- * kernels has.
+ * {@link Rank}. Each state gets a <em>penalty</em> from its rank, its cost and its earlier turns, and the lowest goes
+ * first. A difference is described by the <em>facts</em> about the pages, such as a flag, that only one of the kernels
+ * has.
  *
  * <p>A second queue has the same states for the checks of the paging rules, which are the rules on reclaim and mlock.
  */
@@ -44,7 +45,7 @@ public final class DifferingStates {
     private static final int PENALTY_PER_TURN = 4;
 
     /** This many non-default values of the start state add 1 to the penalty, since each may mask the harm. */
-    private static final int VALUES_PER_CALL = 4;
+    private static final int UNUSUAL_VALUES_PER_PENALTY = 4;
 
     /** Each doubling of a program's cost, from this many steps of the budget, adds 1 to the penalty. */
     private static final int CHEAP_STEPS = 8;
@@ -77,6 +78,7 @@ public final class DifferingStates {
      */
     private record Waiting(DifferingState candidate, int penalty, int number) {}
 
+    /** The states that wait for a turn. */
     private final Queue<Waiting> waiting =
             new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::number));
 
@@ -91,18 +93,23 @@ public final class DifferingStates {
 
     private final Queue<AwaitingPagingRules> awaitingPagingRules =
             new PriorityQueue<>(Comparator.comparing(AwaitingPagingRules::rank).thenComparingInt(AwaitingPagingRules::number));
+    /** Every state that has ever been in {@link #awaitingPagingRules}, so that none is checked twice. */
     private final Set<State> queuedForPagingRules = new HashSet<>();
 
+    /** Every state that has ever been queued for a turn. */
     private final Map<State, DifferingState> byState = new HashMap<>();
     /** A feature, such as a fact or a value of the start state, that has occurred with a difference. */
     private record SeenFeature(List<String> differing, String feature) {}
 
+    /** What the differing states so far have shown. A state is ranked by what it adds to this set. */
     private final Set<SeenFeature> seenFeatures = new HashSet<>();
+    /** See {@link #causes()}. */
     private final List<DifferingState> causes = new ArrayList<>();
 
     /** For each difference, the moves that have turned it into another one. */
     private final Map<List<String>, Set<Move>> movesByChangedDifference = new HashMap<>();
 
+    /** The differing states in which at least one further call has been made and read back. */
     private final Set<State> followed = new HashSet<>();
 
     /** The states after the calls that have followed a differing state. */
@@ -116,6 +123,7 @@ public final class DifferingStates {
      */
     void add(PageDifference difference) {
         State state = difference.after();
+        // The state before the last call, if the kernels differed there already. This state then continues its chain.
         DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
         if (earlier != null && !earlier.differing.equals(difference.differing())) {
             movesByChangedDifference.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
@@ -133,12 +141,19 @@ public final class DifferingStates {
         queueForPagingRules(state, rank);
         DifferingState candidate =
                 new DifferingState(state, difference.differing(), calls, rank == Rank.NEW_DIFFERENCE);
-        int costPenalty = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
-        int unusualValuesPenalty = state.start().unusual().size() / VALUES_PER_CALL;
-        add(candidate, PENALTY_PER_RANK * rank.ordinal() + calls + costPenalty + unusualValuesPenalty);
-        if (calls == 0 && rank.compareTo(Rank.NEW_FACT) <= 0) {
+        enqueue(candidate, penalty(difference, rank, calls));
+        boolean startsChain = calls == 0;
+        if (startsChain && (rank == Rank.NEW_DIFFERENCE || rank == Rank.NEW_FACT)) {
             causes.add(candidate);
         }
+    }
+
+    /** Returns the penalty with which a state enters the queue. */
+    private static int penalty(PageDifference difference, Rank rank, int callsInChain) {
+        // The number of binary digits of the quotient: 0 for a cheap program, and 1 more for each doubling.
+        int costPenalty = Integer.SIZE - Integer.numberOfLeadingZeros(difference.steps() / CHEAP_STEPS);
+        int unusualValuesPenalty = difference.after().start().unusual().size() / UNUSUAL_VALUES_PER_PENALTY;
+        return PENALTY_PER_RANK * rank.ordinal() + callsInChain + costPenalty + unusualValuesPenalty;
     }
 
     private void queueForPagingRules(State state, Rank rank) {
@@ -159,14 +174,15 @@ public final class DifferingStates {
     }
 
     /**
-     * Queues the first state in which some observable differs, even if its pages agree. A wrong flag of a VMA, for
-     * example, may reach the pages only with a later call.
+     * Queues the first state in which an <em>observable</em>, such as a counter or a call's result, differs, even if
+     * its pages agree. A wrong flag of a VMA, for example, may reach the pages only with a later call.
      */
     void addFirstOfObservable(State state) {
-        add(new DifferingState(state, List.of(), 0, /* isFirst= */ true), 0);
+        enqueue(new DifferingState(state, List.of(), /* calls= */ 0, /* isFirst= */ true), /* penalty= */ 0);
     }
 
-    private void add(DifferingState candidate, int penalty) {
+    /** Queues a state for a turn, unless it has been queued before. */
+    private void enqueue(DifferingState candidate, int penalty) {
         if (byState.putIfAbsent(candidate.state, candidate) == null) {
             waiting.add(new Waiting(candidate, penalty, byState.size()));
         }
@@ -178,6 +194,7 @@ public final class DifferingStates {
      */
     private @Nullable Rank recordAndRank(PageDifference difference) {
         List<String> differing = difference.differing();
+        // For each rank, the features of which one must be new for the state to earn that rank.
         Map<Rank, List<?>> features = Map.of(
                 Rank.NEW_DIFFERENCE, List.of(differing),
                 Rank.NEW_FACT, difference.ofBase(),
@@ -186,7 +203,8 @@ public final class DifferingStates {
         Rank best = null;
         for (Rank rank : Rank.values()) {
             for (Object feature : features.getOrDefault(rank, List.of())) {
-                if (seenFeatures.add(new SeenFeature(differing, String.valueOf(feature))) && best == null) {
+                boolean isNew = seenFeatures.add(new SeenFeature(differing, String.valueOf(feature)));
+                if (isNew && best == null) {
                     best = rank;
                 }
             }

@@ -48,49 +48,56 @@ final class PageProbes {
     private static final Call AWAIT_DAEMONS = Call.parse("sleep wait=200000");
 
     private final Worker worker;
+    /** The program of the test's own run. */
     private final Program program;
-    private final int savedAfter;
+    /** How many calls the test's own run had made at the snapshot that it started from; 0 if it used no snapshot. */
+    private final int callsAtSnapshot;
+    /** The number of the {@code observe} call in the program, counted from 1. The first probe takes this number. */
     private final int observeNumber;
+    /** What is known so far about each observed page: the value of each fact, by the fact's name. */
     private final Map<ObservedPage, Map<String, String>> facts = new IdentityHashMap<>();
 
     /**
      * Prepares to probe the pages of one {@code observe} call.
      *
-     * @param savedAfter how many calls the run had made at the snapshot that it started from, or 0
+     * @param callsAtSnapshot how many calls the run had made at the snapshot that it started from, or 0
      * @param observeNumber the number of that call, counted from 1
      */
-    PageProbes(Worker worker, Program program, int savedAfter, int observeNumber) {
+    PageProbes(Worker worker, Program program, int callsAtSnapshot, int observeNumber) {
         this.worker = worker;
         this.program = program;
-        this.savedAfter = savedAfter;
+        this.callsAtSnapshot = callsAtSnapshot;
         this.observeNumber = observeNumber;
     }
 
     /**
-     * The facts of each page that the call has observed in a trace. Those that are {@code named} are read if possible.
+     * Returns the facts of each page that the call has observed in a trace.
+     *
+     * @param named the facts that the test names. If the trace lacks one of them, the page is probed for it.
      */
     List<Map<String, String>> read(Trace trace, Set<String> named) {
         List<ObservedPage> pages = ObservedPage.of(program, trace, observeNumber);
-        boolean namesSlot = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
+        boolean wantsSlotFacts = named.contains(Answer.SAVED_TAGS) || named.contains(Answer.SWAP_COUNT);
         for (int firstIndex = 0; firstIndex < pages.size(); firstIndex += PAGES_PER_RUN) {
             List<ObservedPage> batch = pages.subList(firstIndex, Math.min(pages.size(), firstIndex + PAGES_PER_RUN));
             List<ObservedPage> needingFrame = batch.stream()
                     .filter(ObservedPage::mayHaveUnmappedFrame)
-                    .filter(page -> lacksAny(page, named) || (namesSlot && page.mayBeOnlyInFile()))
+                    .filter(page -> hasUnknownFact(page, named) || (wantsSlotFacts && page.mayBeOnlyInFile()))
                     .toList();
             readFrames(needingFrame);
-            if (namesSlot) {
+            if (wantsSlotFacts) {
                 readSlots(batch);
             }
         }
         return pages.stream().map(this::factsOf).toList();
     }
 
+    /** Returns the mutable facts of a page. At first these are the facts that the test's own run has observed. */
     private Map<String, String> factsOf(ObservedPage page) {
         return facts.computeIfAbsent(page, ObservedPage::facts);
     }
 
-    private boolean lacksAny(ObservedPage page, Set<String> names) {
+    private boolean hasUnknownFact(ObservedPage page, Set<String> names) {
         return names.stream()
                 .anyMatch(name -> Answer.UNKNOWN.equals(factsOf(page).get(name)));
     }
@@ -137,12 +144,17 @@ final class PageProbes {
         }
     }
 
-    /** Whether the load has found its frame in a cache, and has not allocated it. */
+    /**
+     * Whether the probe's load found its frame in a cache, and did not allocate it. The parameters are those of
+     * {@link #addFrame}.
+     */
     private static boolean wasCached(ObservedPage page, PageState loaded, PageState frame) {
+        // mincore() reports a cached page as resident only once it is filled. While it is being read, it is locked.
         boolean filledOrUnderRead = page.state().has("resident") || frame.has("locked");
         if (page.hasSwapEntry()) {
             return frame.has("swapcache") && filledOrUnderRead;
         }
+        // A shmem page that fallocate() has allocated is in the page cache, but not yet up to date.
         boolean preallocated = frame.has("swapbacked") && !frame.has("uptodate");
         return loaded.has("file") && (filledOrUnderRead || preallocated);
     }
@@ -155,7 +167,8 @@ final class PageProbes {
         List<ObservedPage> withSlot = new ArrayList<>();
         for (ObservedPage page : pages) {
             boolean hasSlot = page.hasSwapEntry() || page.state().has("swapcache");
-            boolean mayHaveSlot = hasSlot || page.order() < 0 || mayBeSwappedShmem(page);
+            boolean isFolioUnknown = page.order() < 0;
+            boolean mayHaveSlot = hasSlot || isFolioUnknown || mayBeSwappedShmem(page);
             factsOf(page).put(Answer.SAVED_TAGS, mayHaveSlot ? Answer.UNKNOWN : Answer.NO);
             factsOf(page).put(Answer.SWAP_COUNT, mayHaveSlot ? Answer.UNKNOWN : "0");
             if (hasSlot) {
@@ -167,15 +180,16 @@ final class PageProbes {
             return;
         }
         Runner usualRunner = worker.tested().runner();
+        // The plugin must know the layout of the kernel's structures. If the usual VM lacks that, another is booted.
         Vm.Image image = usualRunner.image().readingState(() -> stockLayout(usualRunner));
         if (!image.reads(Layout.Part.SWAP_SLOTS)) {
             return;
         }
         if (image == usualRunner.image()) {
-            readSlots(withSlot, usualRunner);
+            readSlotsWithPlugin(withSlot, usualRunner);
         } else {
             try (Runner reading = new Runner(image)) {
-                readSlots(withSlot, reading);
+                readSlotsWithPlugin(withSlot, reading);
             }
         }
     }
@@ -184,24 +198,25 @@ final class PageProbes {
      * Observes each page again on a VM whose plugin reads the swap slots. If the plugin has read nothing, the run is
      * repeated with a sleep first.
      */
-    private void readSlots(List<ObservedPage> pages, Runner runner) {
+    private void readSlotsWithPlugin(List<ObservedPage> pages, Runner runner) {
         List<Call> probes =
                 new ArrayList<>(pages.stream().map(PageProbes::observe).toList());
         Outcome outcome = run(runner, probes);
-        int firstIndex = observeNumber;
-        if (!outcome.trace().states().containsKey(firstIndex)) {
+        // The trace has the plugin's readings by the number of the call.
+        int firstProbeNumber = observeNumber;
+        if (!outcome.trace().states().containsKey(firstProbeNumber)) {
             probes.add(0, AWAIT_DAEMONS.with(Arg.MM, pages.get(0).state().mm()));
             outcome = run(runner, probes);
-            firstIndex++;
+            firstProbeNumber++;
         }
         List<ObservedPage> reobserved = pagesOf(outcome);
         for (int i = 0; i < reobserved.size(); i++) {
             ObservedPage page = reobserved.get(i);
-            GuestState state = outcome.trace().states().get(firstIndex + i);
-            AbstractPage found = state == null
-                    ? null
-                    : GuestPages.find(
-                            state, page.state(), page.descriptor(), runner.vm().pageSize());
+            GuestState state = outcome.trace().states().get(firstProbeNumber + i);
+            if (state == null) {
+                continue;
+            }
+            AbstractPage found = GuestPages.find(state, page.state(), page.descriptor(), runner.vm().pageSize());
             if (found != null && isSameAgain(pages.get(i), page)) {
                 Map<String, String> pageFacts = factsOf(pages.get(i));
                 pageFacts.put(Answer.SWAP_COUNT, Integer.toString(found.swapCount()));
@@ -224,8 +239,13 @@ final class PageProbes {
     }
 
     /**
-     * Whether the file's pages may have been reclaimed before the observation. That takes a memory limit, a larger
-     * guest as for hibernation, or a call like reclaim, which the process cannot see, after the first use of the file.
+     * Whether the file's pages may have been reclaimed before the observation. That is possible if:
+     *
+     * <ul>
+     *   <li>the program has a memory limit; or
+     *   <li>it asks for a larger guest, as it does for hibernation; or
+     *   <li>after its first use of the file, it makes a call such as reclaim, whose effect a process cannot see.
+     * </ul>
      */
     private boolean mayHaveReclaimedFile() {
         return program.uses(Arg.LIMIT)
@@ -239,7 +259,8 @@ final class PageProbes {
     private static Layout stockLayout(Runner runner) {
         try {
             return runner.image().remembered(Layout.class, () -> StockLayout.read(runner));
-        } catch (Unsupported reportedAsUnknownFacts) {
+        } catch (Unsupported e) {
+            // The facts then stay unknown, and the report says so.
             return Layout.NONE;
         }
     }
@@ -254,13 +275,16 @@ final class PageProbes {
                 && page.state().resident() == reobserved.state().resident();
     }
 
-    /** Repeats the run, with probes in place of the call. They are not the user's calls, so only a crash counts. */
+    /**
+     * Runs the program again up to the {@code observe} call, and then the probes in its place. The probes are not the
+     * user's calls, so no failure but a crash is reported.
+     */
     private Outcome run(Runner runner, List<Call> probes) {
         Program probing = program.first(observeNumber - 1).then(probes);
         // This run starts as the test's own did, since a snapshot can change how a race ends.
-        boolean startedFromSnapshot = savedAfter != 0 && observeNumber > savedAfter;
+        boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
         boolean isAtSnapshot = startedFromSnapshot
-                && runner.pauseAfter(null, program.first(savedAfter)).paused();
+                && runner.pauseAfter(null, program.first(callsAtSnapshot)).paused();
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }

@@ -321,7 +321,7 @@ public final class Sweep implements Column {
         return List.of(release);
     }
 
-    /** Whether a run has relied on this exemption. */
+    /** Whether a run has passed the checks of TLB maintenance only thanks to this exemption. */
     @Override
     public boolean needs(Exemption exemption) {
         return results.statistics().get(CounterGroup.EXEMPTION, Output.lower(exemption)) > 0;

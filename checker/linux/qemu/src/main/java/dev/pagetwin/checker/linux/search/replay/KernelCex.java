@@ -35,13 +35,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       leak; {@code value} for a wrong read; and then lines of detail, each after a vertical bar.
  * </ol>
  *
- * <p>A field is a line with a key and a value. A file may come from anyone, so the parser checks all of it.
+ * <p>A field is a line with a key and a value. The <em>oracle</em> is the check that found the failure. A file may come
+ * from anyone, so the parser checks all of it.
  *
  * @param kernel the kernel's release
  * @param pageSize in bytes
  * @param replay the command that runs it again; it is rebuilt from its options, so that it is safe to paste
  */
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
+    /** The first line of the file. */
     private static final String MAGIC = "cex syscalls 1";
     private static final String SEPARATOR = "---";
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
@@ -55,17 +57,17 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
 
     private static final int MAX_LEAK_AMOUNT = 999_999_999;
 
-    /** The number before a call in a listing. */
+    /** A regex for the number before a call in a listing. */
     private static final String CALL_NUMBER = "^\\s*\\d+";
 
-    /** The vertical bar before a line of detail. */
+    /** A regex for the vertical bar before a line of detail. */
     private static final String DETAIL_PREFIX = "^\\| ?";
 
     public KernelCex {
         replay = ReplayLine.rebuild(replay);
     }
 
-    /** Whether a text is in this format, and not a step-level counterexample. */
+    /** Whether a text is in this format. The other format of counterexamples lists steps of the specification. */
     public static boolean recognizes(String text) {
         return text.startsWith("cex syscalls");
     }
@@ -84,7 +86,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return new KernelCex(kernel, pageSize, ReplayLine.portable(replay), finding);
     }
 
-    /** For each program the setup, and the calls with their numbers. */
+    /** Returns the lines of all programs of a finding: for each its setup, and its numbered calls. */
     public static List<String> listing(Finding finding) {
         return finding.programs().stream()
                 .flatMap(program -> listing(program).stream())
@@ -118,7 +120,10 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** The setup, and a numbered line for each call. */
     public static List<String> listing(Program program) {
         List<String> lines = new ArrayList<>(List.of("     " + program.setup()));
-        program.calls().forEach(call -> lines.add(String.format(Locale.ROOT, "%3d  %s", lines.size(), call)));
+        int number = 1;
+        for (Call call : program.calls()) {
+            lines.add(String.format(Locale.ROOT, "%3d  %s", number++, call));
+        }
         return lines;
     }
 
@@ -137,14 +142,19 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         if (failure.kind() == Failure.Kind.LEAK) {
             lines.add("amount    " + failure.amount());
         }
-        Violation.Mismatch value = failure.mismatch();
-        if (value != null) {
-            lines.add("value     " + Output.lower(value.kind()) + " page=" + value.page() + " granule="
-                    + value.granule() + " found=" + value.found() + " allowed="
-                    + value.allowed().stream().map(String::valueOf).collect(Collectors.joining(",")));
+        Violation.Mismatch mismatch = failure.mismatch();
+        if (mismatch != null) {
+            lines.add("value     " + printMismatch(mismatch));
         }
         failure.fullDetail().lines().forEach(line -> lines.add("| " + line));
         return String.join("\n", lines) + "\n";
+    }
+
+    /** Returns the value of the field {@code value}, in the format of {@link #MISMATCH}. */
+    private static String printMismatch(Violation.Mismatch mismatch) {
+        String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
+        return Output.lower(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule()
+                + " found=" + mismatch.found() + " allowed=" + allowed;
     }
 
     /**
@@ -160,7 +170,6 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
      * Parses the lines of a counterexample.
      *
      * @param position maps the number of a line to its number in the file, which differs in a mail
-     *
      * @throws BadInput if the lines are malformed
      */
     public static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
@@ -173,7 +182,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             reader.field(SEPARATOR);
             List<Program> earlier = new ArrayList<>();
             Program program = reader.program(null);
-            while (!reader.peek().equals(SEPARATOR) && reader.line < lines.size()) {
+            while (!reader.isAtEndOfPart()) {
                 earlier.add(program);
                 program = reader.program(program);
             }
@@ -198,8 +207,14 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             this.lines = lines;
         }
 
+        /** Returns the next line without reading it. After the last line, returns words that suit an error message. */
         private String peek() {
             return line < lines.size() ? lines.get(line) : "the end of the file";
+        }
+
+        /** Whether the next line is a separator, or there is none. */
+        boolean isAtEndOfPart() {
+            return line >= lines.size() || peek().equals(SEPARATOR);
         }
 
         /** Reads a line that must start with a key, and returns the rest. */
@@ -236,21 +251,21 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
          * @param before the program that runs before this one, or null
          */
         Program program(@Nullable Program before) {
-            String first = peek();
-            int lineNumber = ++line;
-            Call setup = Program.parse(first).setup();
+            String setupText = peek();
+            line++;
+            int setupLine = line;
+            Call setup = Program.parse(setupText).setup();
+            // All programs run in one boot, so they must agree on the settings that are fixed at boot.
             if (before != null && !Runner.bootSettings(setup).equals(Runner.bootSettings(before.setup()))) {
                 throw new IllegalArgumentException(
                         "found " + setup + ", expected cpus, kmem and ram as in the first setup");
             }
             List<Call> calls = new ArrayList<>();
-            while (line < lines.size()
-                    && !peek().equals(SEPARATOR)
-                    && !peek().strip().startsWith(CallType.SETUP.text())) {
+            while (!isAtEndOfPart() && !peek().strip().startsWith(CallType.SETUP.text())) {
                 calls.add(Call.parse(lines.get(line++).replaceFirst(CALL_NUMBER, "")));
             }
             Program program = new Program(setup, calls);
-            requireDefined(program, lineNumber);
+            requireDefined(program, setupLine);
             return program;
         }
 
@@ -261,6 +276,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             for (Step step : program.steps()) {
                 memory = step.predict(memory);
                 if (memory == null) {
+                    // Move the cursor back, so that the message names the line of this call.
                     line = lineNumber + 1;
                     throw new IllegalArgumentException(
                             "found " + step.first() + ", expected a call that is defined for the VMAs at this point");
@@ -272,6 +288,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         /** Reads the last part of the file, which describes how {@code program} failed. */
         Failure failure(Program program) {
             Failure.Source source = parseEnum(Failure.Source.values(), field("oracle"));
+            // The title gives the kind, the subject and the rule of the failure.
             Failure parsedTitle = Failure.titled(source, Headlines.withoutTask(field("failure")));
             int call = number("call", program.calls().size());
             String message = field("message");
@@ -280,8 +297,10 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             List<String> detailLines = new ArrayList<>();
             while (line < lines.size()) {
                 detailLines.add(peek().replaceFirst(DETAIL_PREFIX, ""));
+                // Check the bar, and go on to the next line.
                 field("|");
             }
+            // The detail may end in a section with the stacks of racing calls.
             int heading = detailLines.indexOf(Failure.RACE_SECTION);
             String detail = String.join("\n", heading < 0 ? detailLines : detailLines.subList(0, heading));
             List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(detailLines.subList(heading + 1, detailLines.size()));

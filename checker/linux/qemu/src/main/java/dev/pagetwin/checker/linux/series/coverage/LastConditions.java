@@ -31,6 +31,9 @@ import java.util.stream.IntStream;
  *       bypass the line. At a label it also follows each {@code goto} that leads there.
  *   <li>Otherwise it repeats the search at each call of the function.
  * </ol>
+ *
+ * <p>A unit's {@code first()} and {@code last()} are line numbers, and its depth is the number of blocks around it. A
+ * {@code CONTROL} unit is the head of a branch or loop, such as {@code if (x)} or {@code else}.
  */
 final class LastConditions {
     /** The most files that are searched for the callers of one function. */
@@ -40,9 +43,11 @@ final class LastConditions {
 
     private final PatchedTree tree;
     private final LineTable table;
+    /** The instructions that ran, numbered as in the {@link LineTable}. */
     private final BitSet executed;
     /** The cached results of {@link #beforeCalls}, by {@code PATH:FUNCTION}. */
-    private final Map<String, Optional<Condition>> beforeCalls = new HashMap<>();
+    private final Map<String, Optional<Condition>> conditionByCallee = new HashMap<>();
+    /** The number of calls of {@link #beforeCalls} that are in progress. */
     private int callDepth;
 
     LastConditions(PatchedTree tree, LineTable table, BitSet executed) {
@@ -105,6 +110,7 @@ final class LastConditions {
         if (Collections.disjoint(names, unit.names())) {
             return Integer.MAX_VALUE;
         }
+        // A set of names has a field of a struct with a leading dot.
         return tree.file(function.path()).tokens().stream()
                 .filter(token -> unit.overlaps(token.line(), token.line()))
                 .dropWhile(token -> !names.contains(token.text()) && !names.contains("." + token.text()))
@@ -144,9 +150,12 @@ final class LastConditions {
         for (int i = index; i > 0; i--) {
             Unit unit = units.get(i);
             String word = unit.words().get(0);
-            if (unit.is(Kind.LABEL) && unit.depth() <= depth && word.matches("case|default")) {
+            boolean isEnclosingCase = unit.is(Kind.LABEL) && unit.depth() <= depth && word.matches("case|default");
+            if (isEnclosingCase) {
+                // The code above this label belongs to other cases of the switch.
                 inEarlierBranch = true;
             } else if (unit.is(Kind.LABEL) && !inEarlierBranch && followedLabels.add(word)) {
+                // A goto may lead here, so the condition that guards that goto is a candidate.
                 Optional<Condition> jump = beforeJumps(function, word, followedLabels);
                 if (jump.isPresent()) {
                     return jump;
@@ -167,6 +176,7 @@ final class LastConditions {
                     return Optional.of(toCondition(function, unit));
                 }
                 if (encloses) {
+                    // The walk has reached the head of the "if" or "switch", and so has left its branches.
                     inEarlierBranch = false;
                 }
                 depth = Math.min(depth, unit.depth());
@@ -204,15 +214,15 @@ final class LastConditions {
     /** The last condition that ran on the way to a call of a function that was never entered. */
     private Optional<Condition> beforeCalls(SourceFunction callee) {
         String key = callee.path() + ":" + callee.name();
-        if (beforeCalls.containsKey(key) || callDepth == MAX_CALL_DEPTH) {
-            return beforeCalls.getOrDefault(key, Optional.empty());
+        if (conditionByCallee.containsKey(key) || callDepth == MAX_CALL_DEPTH) {
+            return conditionByCallee.getOrDefault(key, Optional.empty());
         }
         // This placeholder ends the search in recursive functions.
-        beforeCalls.put(key, Optional.empty());
+        conditionByCallee.put(key, Optional.empty());
         callDepth++;
         Optional<Condition> found = searchCallers(callee);
         callDepth--;
-        beforeCalls.put(key, found);
+        conditionByCallee.put(key, found);
         return found;
     }
 
@@ -265,15 +275,16 @@ final class LastConditions {
 
     /** The source of a condition on one line, without comments and braces. */
     private String textOf(String path, Unit control) {
-        return Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
+        String joinedLines = Lexer.blank(tree.text(path), Lexer.Kind.COMMENT)
                 .lines()
                 .skip(control.first() - 1)
                 .limit(control.last() - control.first() + 1)
-                .collect(Collectors.joining(" "))
-                .replaceAll("^[\\s}]+|[\\s{]+$", "")
-                .replaceAll("\\s+", " ");
+                .collect(Collectors.joining(" "));
+        String withoutOuterBraces = joinedLines.replaceAll("^[\\s}]+|[\\s{]+$", "");
+        return withoutOuterBraces.replaceAll("\\s+", " ");
     }
 
+    /** Whether any instruction of the lines {@code first} to {@code last} ran. */
     private boolean ran(String path, int first, int last) {
         return table.instructions(path, first, last).stream().anyMatch(executed::get);
     }

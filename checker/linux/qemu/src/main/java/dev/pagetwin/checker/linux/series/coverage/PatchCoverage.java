@@ -42,9 +42,11 @@ public final class PatchCoverage {
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;
+    /** The run-time settings that the series adds. */
     private final List<Knob> knobs;
-    /** The files that the run writes, and its kernel parameters. */
+    /** What the test run sets: the files of sysfs and the like that it writes, and its kernel parameters. */
     private final List<String> settings;
+    /** See {@link #changesCode()}. */
     private boolean changesCode;
 
     private PatchCoverage(PatchedTree tree, LineTable table, Series series, List<String> settings) {
@@ -71,7 +73,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * The names of the functions with a changed line, as in the source, so also those that the compiler has inlined.
+     * Returns the names of the functions that have a changed line. They come from the source, so they include functions
+     * that the compiler has inlined.
      */
     public Set<String> changedFunctions() {
         Set<String> names = new TreeSet<>();
@@ -87,8 +90,8 @@ public final class PatchCoverage {
 
     /** Adds the hunks of one changed file, with their probes. */
     private void addHunks(Series.FileChange change) {
-        if (!tree.inputs().contains(change.path())
-                && NOT_KERNEL.matcher(change.path()).matches()) {
+        boolean isReadByBuild = tree.inputs().contains(change.path());
+        if (!isReadByBuild && NOT_KERNEL.matcher(change.path()).matches()) {
             change.hunks().forEach(hunk -> hunks.add(HunkProbes.withoutCode(change, hunk)));
         } else if (SourceFile.isSource(change.path())) {
             SourceHunks source = new SourceHunks(change, tree, probes);
@@ -119,9 +122,8 @@ public final class PatchCoverage {
         List<String> notes = new ArrayList<>();
         for (PageTableLayout layout : PageTableLayout.values()) {
             for (HunkProbes hunk : hunks) {
-                if (hunk.inSource()
-                        && !hunk.sites().isEmpty()
-                        && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
+                boolean hasChangedCode = hunk.inSource() && !hunk.sites().isEmpty();
+                if (hasChangedCode && layout.mattersTo(wordsOfHunk(hunk.path(), hunk.hunk()), tree.options())) {
                     notes.add(new SourceLine(hunk.path(), hunk.sites().get(0).line()) + " " + layout.advice());
                     break;
                 }
@@ -208,6 +210,7 @@ public final class PatchCoverage {
     private ChangedLine measureLine(String path, Site site, BitSet executed) {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
+        // A folded line has no instructions of its own. Its probe is nearby code, and shows only that it may have run.
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
         ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
         if (!site.probe().built()) {
@@ -230,7 +233,8 @@ public final class PatchCoverage {
         Reachability reachability = new Reachability(tree, table, probes, executed, this::isUsedByRun);
         List<HunkCoverage> measured = new ArrayList<>();
         for (HunkCoverage hunk : lines(executed).hunks()) {
-            // First correct the lines that only seem to have run, and then exempt those that cannot run.
+            // A line that an unset knob guards may only seem to have run, so it is marked as not run. Then the lines
+            // that cannot run are exempted.
             HunkCoverage corrected = hunk.map(line -> gapFinder.isBehindKnob(line) ? line.notRun(Reason.NONE) : line);
             measured.add(corrected.map(line -> exemptIfUnreachable(line, reachability)));
         }
@@ -247,6 +251,7 @@ public final class PatchCoverage {
         return Knob.isAmong(file.name(), settings) || Knob.isAmong(file.name(), writableKnobs);
     }
 
+    /** Returns the line with the reason why the guest cannot reach it, or unchanged if there is no such reason. */
     private ChangedLine exemptIfUnreachable(ChangedLine line, Reachability reachability) {
         Optional<Reason> reason = whyUnreachable(line, reachability);
         return reason.isPresent() ? line.notRun(reason.get()) : line;
@@ -254,7 +259,8 @@ public final class PatchCoverage {
 
     /** Returns why a line that did not run is exempt: the guest cannot reach it. Empty if it is not exempt. */
     private Optional<Reason> whyUnreachable(ChangedLine line, Reachability reachability) {
-        if (line.status() != Status.NEVER_RAN && line.reason().kind() != Reason.Kind.OPTIMISED) {
+        boolean mayBeExempt = line.status() == Status.NEVER_RAN || line.reason().kind() == Reason.Kind.OPTIMISED;
+        if (!mayBeExempt) {
             return Optional.empty();
         }
         SourceFunction function = tree.functionAt(line.path(), line.number()).orElse(null);
@@ -283,15 +289,17 @@ public final class PatchCoverage {
                 .distinct()
                 .toList();
         for (String path : paths) {
-            if (tree.before(path).words().contains(name)
-                    || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
+            boolean existedBefore = tree.before(path).words().contains(name);
+            if (existedBefore || tree.file(path).units().stream().anyMatch(unit -> Reachability.uses(unit, name))) {
                 return false;
             }
         }
         return true;
     }
 
-    /** Whether the function of a line of the base still exists in this kernel. Assembly always counts as existing. */
+    /**
+     * Whether the function that held a line of the unpatched kernel still exists. Assembly always counts as existing.
+     */
     boolean hasFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {
             return line.path().endsWith(".S");
@@ -307,6 +315,7 @@ public final class PatchCoverage {
         return instructions;
     }
 
+    /** Returns the probe that {@link #of} gave a changed line. */
     private Probe probeOf(ChangedLine line) {
         return Probe.any(hunks.stream()
                 .filter(hunk -> hunk.path().equals(line.path()))

@@ -44,11 +44,13 @@ public final class BuildCache implements Closeable {
     private static final String DEFAULT_GB = "10";
 
     /** The file in a workspace that remembers its size. */
-    private static final String SIZE = "size";
+    private static final String SIZE_FILE = "size";
+
+    private static final double BYTES_PER_GB = 1e9;
 
     /**
-     * The lock files that this process holds. Closing any channel to a file drops the process's lock on it, so threads
-     * must exclude each other first.
+     * The lock files that this process holds. A file lock belongs to the whole process, and closing any channel to the
+     * file drops it. So a thread may open a lock file only after it has added the path here.
      */
     private static final Set<Path> LOCKED_BY_THIS_PROCESS = ConcurrentHashMap.newKeySet();
 
@@ -104,7 +106,7 @@ public final class BuildCache implements Closeable {
         if (!gigabytes.matches("\\d+(\\.\\d+)?")) {
             throw new BadInput(LIMIT + ": found '" + gigabytes + "', expected a number of gigabytes, such as 20");
         }
-        return (long) (Double.parseDouble(gigabytes) * 1e9);
+        return (long) (Double.parseDouble(gigabytes) * BYTES_PER_GB);
     }
 
     private Path directory(Kind kind) {
@@ -156,12 +158,12 @@ public final class BuildCache implements Closeable {
 
     /** Evicts the least recently used entries until the rest fit into {@code limit} bytes, or are all in use. */
     void trim(long limit) throws IOException {
-        record Aged(Path entry, long time, long bytes) {}
+        record Aged(Path entry, long lastUse, long bytes) {}
         List<Aged> byAge = new ArrayList<>();
         for (Path entry : entries(Kind.values())) {
             byAge.add(new Aged(entry, entry.toFile().lastModified(), sizeOf(entry)));
         }
-        byAge.sort(Comparator.comparingLong(Aged::time));
+        byAge.sort(Comparator.comparingLong(Aged::lastUse));
         long total = byAge.stream().mapToLong(Aged::bytes).sum();
         for (Aged oldest : byAge) {
             if (total > limit && evict(oldest.entry())) {
@@ -175,21 +177,23 @@ public final class BuildCache implements Closeable {
      * until {@link #resized}.
      */
     private long sizeOf(Path entry) throws IOException {
-        Path sizeFile = entry.resolve(SIZE);
+        Path sizeFile = entry.resolve(SIZE_FILE);
         if (entry.startsWith(directory(Kind.WORKSPACES)) && !Files.exists(sizeFile)) {
             tryLocked(entry, locked -> {
+                // The directory's time tells trim() when it was last used, so writing the size must not change it.
                 FileTime lastUse = Files.getLastModifiedTime(entry);
                 StateFiles.write(sizeFile, Long.toString(Directories.size(entry)));
                 Files.setLastModifiedTime(entry, lastUse);
             });
         }
         String known = StateFiles.read(sizeFile);
-        return known.matches("\\d{1,18}") ? Long.parseLong(known) : Directories.size(entry);
+        boolean isNumber = known.matches("\\d{1,18}");
+        return isNumber ? Long.parseLong(known) : Directories.size(entry);
     }
 
     /** Forgets a workspace's remembered size, after a change to its files. The caller holds the workspace's lock. */
     void resized(Path workspace) throws IOException {
-        Files.deleteIfExists(workspace.resolve(SIZE));
+        Files.deleteIfExists(workspace.resolve(SIZE_FILE));
     }
 
     /** Deletes an entry, or returns false if it is in use. */

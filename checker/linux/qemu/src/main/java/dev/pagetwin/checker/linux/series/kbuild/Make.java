@@ -56,6 +56,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** The fixed variables of make's command line. The constant time, user and host make builds reproducible. */
     private static final List<String> VARIABLES = List.of(
             "ARCH=arm64",
+            // makeCommand() defines COMPILER_FLAGS and PREFIX_MAP.
             "KCFLAGS=$(COMPILER_FLAGS) $(PREFIX_MAP) -DPAGETWIN_FLAGS_END",
             "KAFLAGS=-g $(PREFIX_MAP)",
             "HOSTCFLAGS=-O1 -pipe",
@@ -63,7 +64,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             "KBUILD_BUILD_USER=pagetwin",
             "KBUILD_BUILD_HOST=pagetwin",
             "KBUILD_BUILD_VERSION=1");
-    /** The status with which sub-make asks for a whole make. */
+    /** The exit status of the script {@code sub-make} if it cannot replay the build, so that a whole make is needed. */
     private static final int NOT_RECORDED = 97;
 
     /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
@@ -115,6 +116,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      */
     int checkSyntax(boolean sameRules, String phase) throws IOException {
         List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
+        // The wrapper reports each file that it has parsed with the status PARSED.
         MakeOutput replayed = sameRules ? runner().run(environment, replayCommand("--visit", strict), phase) : null;
         // Replayed sub-makes generate no headers, which can cause a false error. So a whole make must confirm it.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
@@ -127,9 +129,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      */
     int relink(Set<String> edited) throws IOException {
         MakeOutput output = runner().run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
-        return output.status() == NOT_RECORDED
-                ? image(edited)
-                : requireNoError(output).started().size();
+        if (output.status() == NOT_RECORDED) {
+            return image(edited);
+        }
+        return requireNoError(output).started().size();
     }
 
     /**
@@ -171,6 +174,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return requireNoError(runner().run(List.of(), makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
     }
 
+    /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
     private void requireKernel(MakeOutput output) throws IOException {
         for (String product : List.of(IMAGE, "vmlinux")) {
             if (output.status() != 0 || !Files.isRegularFile(workspace.objects().resolve(product))) {
@@ -185,10 +189,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
             return new MakeOutput("", 0);
         }
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
-        List<String> program =
-                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
-        program.addAll(
-                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
+        List<String> program = inObjectDirectory();
+        // xargs gives each line of the list to a shell of its own.
+        program.addAll(List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
         MakeOutput output = runner().run(List.of(), program, phase);
         Files.delete(list);
         return output;
@@ -196,13 +199,12 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Recompiles some C files of the kernel that was just built, with types and variables, and links it again. */
     void addDebugInfo(List<String> files) throws IOException {
-        List<String> program =
-                new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+        List<String> program = inObjectDirectory();
+        // After the text of the script come its $0 and its arguments.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
         program.addAll(files);
-        Consumer<List<String>> estimate = progress.compiling(
-                workspace.source(),
-                files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList());
+        List<String> withoutSuffix = files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
+        Consumer<List<String>> estimate = progress.compiling(workspace.source(), withoutSuffix);
         MakeOutput output = runner().run(List.of(), program, soFar -> estimate.accept(soFar.started()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
@@ -210,11 +212,13 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Runs the script {@code layout} on the kernel that was just built, and returns the text of its {@link Layout}.
+     * Runs the script {@code layout} on the kernel that was just built, and returns the text of its {@link Layout},
+     * which tells the QEMU plugin how to read the kernel's data structures.
      *
      * @throws Unsupported if the script was interrupted, since its output would lack values
      */
     String layout() throws IOException {
+        // Note that a program is writing to the workspace, so that a later run can clean up if this one is killed.
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
         // The script caches its work here. The next whole make discards that with the recorded sub-makes.
@@ -242,7 +246,10 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         return result.out();
     }
 
-    /** The script and source of {@link #layout}. A change to them needs no new objects. */
+    /**
+     * Returns the script and the C source that {@link #layout} runs. They are part of a kernel's cache key, but unlike
+     * the {@link #recipe} they do not affect the objects.
+     */
     static String layoutRecipe() {
         return resource("layout") + resource("layout.c");
     }
@@ -274,15 +281,22 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /**
      * Returns the command that replays recorded sub-makes.
      *
-     * @param mode {@code --visit} for the directories that hold the files; {@code --relink} for those that read them,
-     *     and then the Image
+     * @param mode {@code --visit} replays the sub-makes of the directories that hold the files. {@code --relink}
+     *     replays those that read the files, and then links the Image.
      */
     private List<String> replayCommand(String mode, Set<String> files) {
-        Stream<String> program =
-                Stream.of("env", "-C", workspace.objects().toString(), subMake().toString(), mode);
-        return Stream.concat(program, files.stream()).toList();
+        List<String> command = inObjectDirectory();
+        command.addAll(List.of(subMake().toString(), mode));
+        command.addAll(files);
+        return command;
     }
 
+    /** Returns the start of a command line that runs in the object directory. The caller appends the program. */
+    private List<String> inObjectDirectory() {
+        return new ArrayList<>(List.of("env", "-C", workspace.objects().toString()));
+    }
+
+    /** Returns the output if it has no real error. Otherwise saves it as a log, and throws that error. */
     private MakeOutput requireNoError(MakeOutput output) throws IOException {
         if (output.hasError()) {
             throw output.failure(runner().saveLog(output));

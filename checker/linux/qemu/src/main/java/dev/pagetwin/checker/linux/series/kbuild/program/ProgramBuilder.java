@@ -48,8 +48,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The script {@code user-program.sh} does the compiling in the sandbox, against the UAPI headers of the tree if
  * there is one. No built kernel is needed, so an error in the program shows before the long kernel build.
  *
+ * @param setup provides the cross-compiler, the libc and the cache
  * @param linux the tree under test, or null
- * @param version the files in which that tree differs from the disk
+ * @param version the files that the patch series changes in that tree
  */
 public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version, Progress progress) {
     /** The paths that are copied for {@code make headers}. A series that changes none reuses the cached headers. */
@@ -74,6 +75,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** The C file that is linked with those of the user. */
     private static final String RUNTIME = "user-runtime.c";
 
+    /** The time limit for one step of the script. */
+    private static final Duration STEP_TIMEOUT = Duration.ofMinutes(15);
+
     /**
      * Returns a cpio archive with the program, its libraries and its command line.
      *
@@ -84,7 +88,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         String path = "bin/" + Directories.name(program.file()).replaceFirst("\\.c$", "");
         try (BuildCache builds = new BuildCache(setup.cache().root())) {
             Path scratch = builds.use(BuildCache.Kind.TRASH, "programs");
-            boolean needsCompiling = program.tree() != null || program.file().toString().endsWith(".c");
+            boolean isSelftest = program.tree() != null;
+            boolean needsCompiling = isSelftest || program.file().toString().endsWith(".c");
             if (needsCompiling) {
                 Directories.withTemporary(scratch, work -> archive.file(path, compile(program, builds, work)));
             } else {
@@ -109,7 +114,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @throws IOException if the file cannot be written
      */
     public static Path initramfs(VmConfig vm, byte[] archive, Path to) throws IOException {
-        return Files.write(Files.copy(vm.initramfs(), to.resolve("initramfs")), archive, StandardOpenOption.APPEND);
+        Path copy = Files.copy(vm.initramfs(), to.resolve("initramfs"));
+        return Files.write(copy, archive, StandardOpenOption.APPEND);
     }
 
     /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
@@ -148,15 +154,9 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 .map(source -> source.toAbsolutePath().normalize())
                 .distinct()
                 .toList();
-        // The first loop below moves this up to the deepest directory that contains all files.
-        Path root = Directories.parent(sources.get(0));
         Set<Path> files = new HashSet<>(sources);
         sources.forEach(source -> files.addAll(UserProgram.headersOf(source)));
-        for (Path file : files) {
-            while (!file.startsWith(root)) {
-                root = Directories.parent(root);
-            }
-        }
+        Path root = commonAncestor(Directories.parent(sources.get(0)), files);
         for (Path file : files) {
             Path copy = to.resolve(root.relativize(file));
             Files.createDirectories(Directories.parent(copy));
@@ -165,7 +165,18 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return sources.stream().map(root::relativize).map(Path::toString).toList();
     }
 
-    /** Returns the cached result of {@code make headers} for a tree. */
+    /** Returns the deepest directory, at or above {@code start}, that contains all files. */
+    private static Path commonAncestor(Path start, Set<Path> files) {
+        Path ancestor = start;
+        for (Path file : files) {
+            while (!file.startsWith(ancestor)) {
+                ancestor = Directories.parent(ancestor);
+            }
+        }
+        return ancestor;
+    }
+
+    /** Returns the directory with a tree's UAPI headers. It runs {@code make headers}, unless the result is cached. */
     private Path installedHeaders(Path tree, BuildCache builds) throws IOException {
         StringBuilder key = new StringBuilder(script());
         for (String path : listSources(tree, PATHS_FOR_HEADERS)) {
@@ -194,6 +205,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * is refused as a result, since it could lead out of the sandbox.
      *
      * @param step {@code headers}, {@code selftest} or {@code file}
+     * @param files the C files to compile; for {@code headers}, only the name of the step in an error message
      * @throws BadInput with the compiler's errors
      */
     private Path runStep(Path work, Path headers, String step, List<String> files) {
@@ -203,11 +215,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         progress.at(step.equals("headers") ? "installing the headers" : "compiling " + file, 0, 0);
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
-        List<String> command = new ArrayList<>(
-                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
+        // The second "sh" is the script's $0, and its arguments follow.
+        List<String> command = new ArrayList<>(List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
         command.addAll(files);
         Subprocess.Result result =
-                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), Duration.ofMinutes(15));
+                new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), STEP_TIMEOUT);
         Path output = work.resolve("result");
         if (result.succeeded()
                 && !Files.isSymbolicLink(output)
@@ -221,14 +233,11 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
                 result.err().replace(work + "/src/", "").lines().toList());
     }
 
+    /** Returns an error with the compiler's error lines or, if none is recognised, the start of its output. */
     private static BadInput compileError(String heading, List<String> lines) {
-        List<String> errors = lines.stream()
-                .filter(ERROR.asPredicate())
-                .toList();
-        return new BadInput(Stream.concat(
-                        Stream.of(heading),
-                        (errors.isEmpty() ? lines : errors).stream().limit(ERROR_LINES))
-                .toList());
+        List<String> errors = lines.stream().filter(ERROR.asPredicate()).toList();
+        List<String> shown = errors.isEmpty() ? lines : errors;
+        return new BadInput(Stream.concat(Stream.of(heading), shown.stream().limit(ERROR_LINES)).toList());
     }
 
     /** Returns the series' changes if this is the tree under test. A selftest may also come from another tree. */
@@ -236,6 +245,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         return linux != null && Files.isSameFile(linux, tree) ? version : Overlay.NONE;
     }
 
+    /** Returns a file of a tree, with the series applied if it is the tree under test. */
     private Overlay.Entry read(Path tree, String path) throws IOException {
         return Snapshot.read(tree.toAbsolutePath().normalize(), overlay(tree), path);
     }
@@ -280,8 +290,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      * @param added the names of the libraries that the archive already has
      */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
-        Subprocess.Result headers =
-                setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
+        // Print the dynamic section (-d) and the program headers (-l), in wide lines (-W).
+        Subprocess.Result headers = setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
         // readelf exits with 0 on a file that is cut short.
         if (!headers.succeeded() || headers.err().contains("Error:")) {
             throw new BadInput(object + ": is damaged, or no arm64 binary; " + headers.errorLine());
