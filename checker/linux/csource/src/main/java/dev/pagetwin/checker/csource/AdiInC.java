@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
@@ -242,7 +243,7 @@ final class AdiInC extends Adi {
         }
         int granule = block % env().geometry().granules();
         env().readTags(Ids.pfn(pfn), packedTags);
-        return (byte) PackedTags.get(packedTags, granule);
+        return (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
     }
 
     private int pfnOf(int address) {
@@ -267,7 +268,7 @@ final class AdiInC extends Adi {
             env().readTags(Ids.pfn(pfn), packedTags);
             for (int block = 0; block < blocks.length; block++) {
                 int granule = block % granules;
-                blocks[block] = (byte) PackedTags.get(packedTags, granule);
+                blocks[block] = (byte) NibbleTags.get(packedTags, /* base= */ 0, granule);
             }
         }
         return blocks;
@@ -279,7 +280,7 @@ final class AdiInC extends Adi {
         byte[] page = pfn == SCRATCH ? scratchTags : packedTags;
         Arrays.fill(page, (byte) 0);
         for (int granule = 0; granule < granules; granule++) {
-            PackedTags.put(page, granule, blocks[granule]);
+            NibbleTags.set(page, /* base= */ 0, granule, blocks[granule]);
         }
         if (pfn == SCRATCH) {
             return;
@@ -349,7 +350,7 @@ final class AdiInC extends Adi {
         heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
         inspecting = false;
         for (int i = 0; i < out.length; i++) {
-            out[i] = (byte) PackedTags.get(scratchTags, i);
+            out[i] = (byte) NibbleTags.get(scratchTags, /* base= */ 0, i);
         }
         return true;
     }

@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.csource;
 
+import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -26,6 +27,7 @@ import java.util.regex.Pattern;
  */
 final class CFile {
     private static final Pattern WORD = Pattern.compile("\\b[A-Za-z_]\\w*\\b");
+    /** A name before a parenthesis. The first in a signature is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
     /** A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is its name. */
     private static final Pattern MACRO =
@@ -42,8 +44,12 @@ final class CFile {
     private static final Pattern NOT_GLOBAL =
             Pattern.compile("#|typedef |(\\w+ )*static |(struct|union) \\w+ \\{|\\w+( =|$)");
 
+    /** A variable's definition that starts with {@code static} or with a macro call. */
+    private static final Pattern STATIC_OR_MACRO = Pattern.compile("(?s)\\s*(static\\b|\\w+\\().*");
+
     private final List<String> lines;
     private final SourceFile parsed;
+    /** The definitions that the scan of lines has found. */
     private final List<Part> parts = new ArrayList<>();
 
     /**
@@ -85,7 +91,6 @@ final class CFile {
         }
     }
 
-    /** Records a definition, if a name can be found in its lines before {@code headEnd}. */
     /** Whether a line opens the body of a struct, union or enum. */
     private static boolean opensType(String line) {
         boolean isIndented = line.startsWith("\t") || line.startsWith(" ");
@@ -99,17 +104,27 @@ final class CFile {
         return line.endsWith(";") || (line.endsWith(")") && nextIsBlank);
     }
 
+    /** Records a definition, if a name can be found in its lines before {@code headEnd}. */
     private void addPart(int from, int to, int headEnd, boolean function) {
         String head = Lexer.blank(String.join("\n", lines.subList(from, headEnd)), Lexer.Kind.COMMENT);
-        Matcher matcher = function ? FUNCTION.matcher(head) : MACRO.matcher(head);
-        if (function ? matcher.find() : matcher.matches()) {
-            parts.add(new Part(from, to, head, String.valueOf(matcher.group(1)), function));
-        } else if (!function && !head.contains("(")) {
-            Matcher variable = VARIABLE.matcher(head);
-            if (variable.find()) {
-                parts.add(new Part(from, to, head, String.valueOf(variable.group(1)), /* function= */ false));
-            }
+        String name = function ? functionName(head) : variableName(head);
+        if (name != null) {
+            parts.add(new Part(from, to, head, name, function));
         }
+    }
+
+    private static @Nullable String functionName(String signature) {
+        Matcher function = FUNCTION.matcher(signature);
+        return function.find() ? function.group(1) : null;
+    }
+
+    private static @Nullable String variableName(String definition) {
+        Matcher macro = MACRO.matcher(definition);
+        if (macro.matches()) {
+            return macro.group(1);
+        }
+        Matcher variable = VARIABLE.matcher(definition);
+        return !definition.contains("(") && variable.find() ? variable.group(1) : null;
     }
 
     /** Maps function names to signatures, which have one space between words. */
@@ -124,6 +139,7 @@ final class CFile {
         return heads;
     }
 
+    /** The tokens of some code, with one space between them. */
     private static String spaced(String code) {
         return String.join(" ", SourceFile.of("file.c", code).words());
     }
@@ -151,10 +167,8 @@ final class CFile {
         for (Unit unit : parsed.units()) {
             Matcher declared = DECLARED.matcher(String.join(" ", unit.words()));
             if (unit.is(Unit.Kind.DECLARATION) && declared.matches()) {
-                names.add(
-                        declared.group(1) != null
-                                ? String.valueOf(declared.group(1))
-                                : String.valueOf(declared.group(2)));
+                String function = declared.group(1);
+                names.add(function != null ? function : String.valueOf(declared.group(2)));
             }
         }
         return names;
@@ -195,11 +209,12 @@ final class CFile {
     String only(Set<String> functions) {
         Set<Part> kept = new HashSet<>();
         Set<String> wanted = new HashSet<>(functions);
+        // Each kept definition makes the names in it wanted too. Repeat until that adds nothing.
         boolean keptMore = true;
         while (keptMore) {
             keptMore = false;
             for (Part part : parts) {
-                boolean isGlobalVariable = !part.function() && !part.head().matches("(?s)\\s*(static\\b|\\w+\\().*");
+                boolean isGlobalVariable = !part.function() && !STATIC_OR_MACRO.matcher(part.head()).matches();
                 if ((isGlobalVariable || wanted.contains(part.name())) && kept.add(part)) {
                     String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
                     WORD.matcher(Lexer.blank(text, Lexer.Kind.COMMENT))

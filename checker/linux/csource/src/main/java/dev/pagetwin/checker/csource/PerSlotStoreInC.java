@@ -59,7 +59,7 @@ final class PerSlotStoreInC extends StoreInC {
     }
 
     @Override
-    void changed() {
+    void onStateChanged() {
         cachedSnapshot = null;
     }
 
@@ -135,7 +135,7 @@ final class PerSlotStoreInC extends StoreInC {
             savedTags.set((int) saved[position], tags);
         }
         calls().load(savedTags);
-        forget();
+        invalidateCaches();
         cachedSnapshot = saved;
     }
 }

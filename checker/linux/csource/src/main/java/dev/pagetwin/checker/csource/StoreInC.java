@@ -17,7 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each arch hook of the model is forwarded to the C code through {@link TagCalls}. {@code copy_highpage} and
  * {@code mte_sync_tags} are optional: if the files lack them, the Java versions run. If a C hook takes only one page,
- * this class calls it for each page of a large folio, and records that as a {@link Substitution}.
+ * this class calls it for each page of a large folio. It records that as a {@link Substitution}, so that the report can
+ * say that pagetwin has done a part of the work.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
@@ -28,8 +29,10 @@ class StoreInC extends Mte {
      */
     private final boolean savesFolios;
 
+    /** Whether one call restores a whole folio. */
     private final boolean restoresFolios;
 
+    /** The sandbox with the C code. It is created on first use, when the model's size is known. */
     private @MonotonicNonNull TagCalls calls;
 
     /** Cache of each slot's saved tags, valid until the next call that may change them. */
@@ -70,35 +73,35 @@ class StoreInC extends Mte {
 
     private TagCalls callsThatModify() {
         TagCalls tagCalls = calls();
-        forget();
+        invalidateCaches();
         return tagCalls;
     }
 
     /** Invalidates the cache after the C state may have changed. */
-    final void forget() {
+    final void invalidateCaches() {
         Arrays.fill(isCached, false);
-        changed();
+        onStateChanged();
     }
 
     /** Lets a subclass invalidate its own caches. */
-    void changed() {}
+    void onStateChanged() {}
 
     // ---- arch hooks
 
     @Override
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
-        return callsThatModify().prepare(pfn, slot, 1, 0);
+        return callsThatModify().prepare(pfn, slot, /* count= */ 1, /* index= */ 0);
     }
 
     @Override
     public boolean prepareToSwapFolio(@PfnNo int head, @SlotNo int slot, int pages) {
         if (savesFolios || pages == 1) {
-            return callsThatModify().prepare(head, slot, pages, 0);
+            return callsThatModify().prepare(head, slot, pages, /* index= */ 0);
         }
         compiler.coverage().substituted(Substitution.SAVE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
             if (!callsThatModify().prepare(head, slot, pages, i)) {
-                rollBack(slot, i);
+                rollBack(slot, i); // drops the tags of the pages that were saved before this one
                 return false;
             }
         }
@@ -107,13 +110,13 @@ class StoreInC extends Mte {
 
     @Override
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        callsThatModify().restore(slot, pfn, 1, 0);
+        callsThatModify().restore(slot, pfn, /* count= */ 1, /* index= */ 0);
     }
 
     @Override
     public void swapRestoreFolio(@SlotNo int slot, @PfnNo int head, int pages) {
         if (restoresFolios || pages == 1) {
-            callsThatModify().restore(slot, head, pages, 0);
+            callsThatModify().restore(slot, head, pages, /* index= */ 0);
             return;
         }
         compiler.coverage().substituted(Substitution.RESTORE_BY_PAGE);

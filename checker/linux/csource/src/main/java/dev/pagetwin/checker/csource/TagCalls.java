@@ -32,7 +32,7 @@ import run.endive.runtime.Memory;
  * pagetwin does work in place of the C code, it records a {@link Substitution}, so that the report can say so.
  *
  * <p>A page of the model has only a few granules (the units that carry one tag), but the C code sees a page of full
- * size. {@link PackedTags} converts between the two.
+ * size. {@link TagScaling} converts between the two.
  *
  * <p>The checker cannot look into the C code's data structures. It uses two scratch pages outside the model instead:
  * saving the page {@link #FILL_PFN} sets a slot's saved tags, and restoring to the page {@link #PEEK_PFN} reads them.
@@ -490,7 +490,7 @@ final class TagCalls {
         } else {
             env.readTags(Ids.pfn(pfn), modelTags);
         }
-        PackedTags.expand(modelTags, env.geometry().granules(), fullPageTags);
+        TagScaling.expand(modelTags, env.geometry().granules(), fullPageTags);
         sandbox.memory().write(to, fullPageTags, 0, fullPageTags.length);
         return 0;
     }
@@ -501,8 +501,8 @@ final class TagCalls {
      */
     private long writeTags(int pfn, int from) {
         byte[] restored = sandbox.memory().readBytes(from, fullPageTags.length);
-        PackedTags.shrink(restored, modelTags, env.geometry().granules());
-        PackedTags.expand(modelTags, env.geometry().granules(), fullPageTags);
+        TagScaling.shrink(restored, modelTags, env.geometry().granules());
+        TagScaling.expand(modelTags, env.geometry().granules(), fullPageTags);
         if (!Arrays.equals(restored, fullPageTags)) {
             throw new Trap("restores tags that no page had");
         }

@@ -37,7 +37,7 @@ public final class AnyCalls {
             CallType.MTE_REFUSAL,
             CallType.GUEST_REFUSAL);
 
-    /** The forms of each type of call whose default arguments are not enough, since others take another kernel path. */
+    /** The forms of each type of call for which other arguments than the defaults take another path in the kernel. */
     private static final Map<CallType, List<Call>> FORMS =
             Stream.of("""
                     mmap; mmap mte=yes
@@ -52,17 +52,19 @@ public final class AnyCalls {
                     """.split("[;\n]")).map(Call::parse).collect(Collectors.groupingBy(Call::type));
 
     private final Program written;
+    /** The forms of all calls for this test, with the data, tag and granule that they use. */
     private final List<Call> forms = new ArrayList<>();
 
     /** @param written the program as the file has it */
     AnyCalls(Program written) {
         this.written = written;
         boolean usesFile = written.uses(Arg.MAP) || written.calls().stream().anyMatch(call -> isOnFile(call.type()));
+        // An access goes to a granule that the test itself uses, and writes values that the test does not.
         int granule = Answer.writtenGranules(written)[0];
         int data = unusedValue(written, Arg.DATA);
         int tag = unusedValue(written, Arg.TAG);
         for (CallType type : CallType.values()) {
-            if (UNRELATED.contains(type) || isOnFile(type) && !usesFile) {
+            if (UNRELATED.contains(type) || (isOnFile(type) && !usesFile)) {
                 continue;
             }
             for (Call form : formsOf(type)) {
@@ -96,7 +98,7 @@ public final class AnyCalls {
 
     /** Whether a call names a file offset in place of an address. */
     private static boolean isOnFile(CallType type) {
-        return type == CallType.FILE_SYNC || type.takes(Arg.OFF) && !type.takes(Arg.VA);
+        return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
 
     /** A value that no call of the test names, so that a later read tells whose write it sees. */
@@ -114,6 +116,7 @@ public final class AnyCalls {
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
+        // The child for a fork.
         int unusedProcess = IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.alive(mm))
                 .findFirst()
@@ -158,6 +161,7 @@ public final class AnyCalls {
         List<Range> ranges = new ArrayList<>();
         for (int mm = 0; mm < Memory.PROCESSES; mm++) {
             int start = 0;
+            // A stretch ends at an unmapped page, or one past the last page.
             for (int va = 0; memory.alive(mm) && va <= memory.pages(); va++) {
                 if (va == memory.pages() || !memory.vma(mm, va).mapped()) {
                     if (va > start) {

@@ -21,6 +21,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Expands the {@code any} lines of a litmus test. A line {@code any N} stands for every sequence of up to N calls from
  * {@link AnyCalls}, and each such choice becomes a case of its own.
  *
+ * <p>A call is <em>defined</em> if the specification says what it does in the state before it. A <em>written</em> call
+ * is one that the test's file has, and a <em>chosen</em> call is one that stands for {@code any}.
+ *
  * <p>The expansion is a depth-first search over the lines of the file:
  *
  * <ol>
@@ -48,6 +51,7 @@ final class AnyExpander {
      * @param starts for each line so far, the number of calls before it
      */
     private record Prefix(Memory memory, List<Call> calls, List<Call> chosen, List<Integer> starts) {
+        /** Returns this prefix with the start of another line recorded. */
         Prefix atNextLine() {
             return new Prefix(memory, calls, chosen, append(starts, calls.size()));
         }
@@ -67,8 +71,10 @@ final class AnyExpander {
         }
     }
 
+    /** The case as the file has it, with a {@link #PLACEHOLDER} for each {@code any} line. */
     private final Litmus.Case written;
     private final Map<Integer, AnyLine> anyLines;
+    /** This case's share of {@link #MAX_CASES}. */
     private final int maxCases;
     private final AnyCalls candidates;
     private final List<Litmus.Case> cases = new ArrayList<>();
@@ -112,8 +118,8 @@ final class AnyExpander {
             }
             Call call = written.program().calls().get(line);
             // The chosen calls may have given this one a reason to fail, or taken the reason away.
-            Prefix longer = prefix.then(
-                    prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call), /* isChosen= */ false);
+            Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
+            Prefix longer = prefix.then(withError, /* isChosen= */ false);
             if (longer != null) {
                 prefix = longer;
             }
@@ -150,6 +156,7 @@ final class AnyExpander {
      */
     private void addCase(Prefix whole) {
         List<Call> calls = new ArrayList<>(whole.calls);
+        // For each line: the index of its call in the program, or NO_CALL for an any line or a dropped call.
         List<Integer> places = new ArrayList<>();
         for (int line = 0; line < written.program().calls().size(); line++) {
             boolean kept = !anyLines.containsKey(line) && whole.callsOf(line, line) == 1;
@@ -187,7 +194,11 @@ final class AnyExpander {
             return false;
         }
         boolean isFullyDefined = runnable.equals(program);
-        return isFullyDefined || !written.program().defined().equals(written.program());
+        return isFullyDefined || hasUndefinedWrittenCalls();
+    }
+
+    private boolean hasUndefinedWrittenCalls() {
+        return !written.program().defined().equals(written.program());
     }
 
     private static <T> List<T> append(List<T> list, T last) {

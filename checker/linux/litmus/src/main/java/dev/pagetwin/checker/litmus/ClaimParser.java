@@ -15,7 +15,9 @@ import java.util.stream.Stream;
 
 /**
  * Parses the {@link Claim}s and {@code show} lines of a litmus test, once its cases are built. A claim such as
- * {@code forbid n=1..3 5:tag=0} has limits on variables ({@code n=1..3}) and terms ({@code 5:tag=0}).
+ * {@code forbid n=1..3 5:tag=0} says that, for the values 1 to 3 of the variable {@code n}, call 5 never reads tag 0.
+ * The word {@code n=1..3} is a <em>limit</em>, which selects the <em>covered</em> cases. The word {@code 5:tag=0} is a
+ * <em>term</em>, and {@code 5:tag} is a <em>fact</em>: something that a call shows.
  *
  * <p>A term that could never match would make a {@code forbid} pass silently. So the parser checks that each call has
  * the fact that a term names, and that the fact can have the value.
@@ -82,7 +84,7 @@ record ClaimParser(
         String[] sides = word.text().split(":", 2);
         word.expect(sides.length == 2, "CALL:FACT such as 5:faults or 5:order,cont");
         return Stream.of(sides[1].split(",", -1))
-                .map(name -> fact(word, sides[0], name, cases))
+                .map(name -> parseFact(word, sides[0], name, cases))
                 .toList();
     }
 
@@ -90,23 +92,25 @@ record ClaimParser(
     private Claim.Term parseTerm(LitmusWord word, List<Litmus.Case> covered) {
         Matcher parts = TERM.matcher(word.text());
         word.expect(parts.matches(), "CALL:FACT such as 5:tag=1, 5:!cont or 5:faults<=2");
-        Fact fact = fact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
+        Fact fact = parseFact(word, String.valueOf(parts.group("call")), String.valueOf(parts.group("fact")), covered);
         boolean negated = parts.group("not") != null;
         Claim.Relation relation = Claim.Relation.of(Objects.requireNonNullElse(parts.group("relation"), "="));
         word.expect(
                 relation == Claim.Relation.EQUAL || fact.type().isNumeric(),
                 "=, since " + fact.name() + " is no number");
+        // A bare fact, such as 5:cont, means 5:cont=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
         if (operand.contains(":")) {
             return new Claim.Term(fact, negated, relation, Map.of(), comparedFact(word, fact, operand, covered));
         }
+        // Many cases give the same text, which is parsed only once.
         Map<String, List<String>> valuesByText = new HashMap<>();
+        // The term's values in each case. A case is identified by the values of its variables.
         Map<Map<String, String>, List<String>> byCase = new HashMap<>();
         for (Litmus.Case testCase : covered) {
-            byCase.put(
-                    testCase.values(),
-                    valuesByText.computeIfAbsent(
-                            withVariablesReplaced(word, operand, testCase), text -> parseValues(word, fact, relation, text)));
+            String text = withVariablesReplaced(word, operand, testCase);
+            List<String> values = valuesByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
+            byCase.put(testCase.values(), values);
         }
         return new Claim.Term(fact, negated, relation, byCase, null);
     }
@@ -121,6 +125,7 @@ record ClaimParser(
         });
     }
 
+    /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
         List<String> values = word.parse(() ->
                 Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
@@ -136,20 +141,21 @@ record ClaimParser(
     /** Parses the right side of a term that compares two facts, such as {@code 5:tag=3:tag}. */
     private Fact comparedFact(LitmusWord word, Fact left, String text, List<Litmus.Case> covered) {
         String[] sides = text.split(":", 2);
-        Fact right = fact(word, sides[0], sides[1], covered);
+        Fact right = parseFact(word, sides[0], sides[1], covered);
         word.expect(left.type() == right.type(), "two facts of one kind");
         boolean perPage = left.type() != Fact.Type.MEASURE && left.type() != Fact.Type.RESULT;
         for (Litmus.Case testCase : covered) {
             Call first = testCase.program().calls().get(left.call());
             Call second = testCase.program().calls().get(right.call());
             word.expect(
-                    !perPage || first.type() == second.type() && first.len() == second.len(),
+                    !perPage || (first.type() == second.type() && first.len() == second.len()),
                     "two calls of one type and length");
         }
         return right;
     }
 
-    private Fact fact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
+    /** Finds the call with this label, and checks that it shows the named fact in each of the cases. */
+    private Fact parseFact(LitmusWord word, String label, String name, List<Litmus.Case> covered) {
         int call = labels.indexOf(label);
         word.expect(call >= 0, "one of the calls " + Ranges.text(labels));
         word.expect(!anyLines.contains(call), "a call other than any, such as an observe after it");

@@ -20,14 +20,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The outcomes of a litmus test on a design or a kernel, and for a patched kernel also those on its base. The table has
  * a {@link Column} for each, and a row for each outcome with the number of runs that had it.
  *
- * <p>Those numbers differ even between equivalent builds. So a patch is compared with its base only by the set of
+ * <p>An <em>outcome</em> ({@link Answer}) is what the calls of one run have shown. A <em>case</em> is the test's
+ * program for one value of each variable. The <em>base</em> is the kernel without the patch.
+ *
+ * <p>The numbers of runs differ even between equivalent builds. So a patch is compared with its base only by the set of
  * outcomes of each case.
  *
  * @param base the unpatched kernel, or null
  */
 public record OutcomeTable<C extends Column>(
         Litmus test, C tested, @Nullable C base) {
-    /** Which kernels have an outcome. */
+    /** The remark at the end of a row, which mainly says which kernels have its outcome. */
     enum Side {
         /** Both kernels have the outcome, or they cannot be compared. */
         EITHER(""),
@@ -91,10 +94,8 @@ public record OutcomeTable<C extends Column>(
                         .map(runs -> runs.releaseOf(outcome))
                         .max(Comparator.naturalOrder())
                         .orElse("");
-                rows.computeIfAbsent(
-                                new Row(outcome, side.apply(testCase, outcome), release, seenBy, runBy),
-                                row -> new ArrayList<>())
-                        .add(testCase);
+                Row row = new Row(outcome, side.apply(testCase, outcome), release, seenBy, runBy);
+                rows.computeIfAbsent(row, absent -> new ArrayList<>()).add(testCase);
             }
         }
         return rows;
@@ -108,6 +109,7 @@ public record OutcomeTable<C extends Column>(
         return tested.runsOf(testCase).has(outcome) ? Side.PATCH : Side.BASE;
     }
 
+    /** Whether a difference between the two kernels in this case can be put down to the patch. */
     private boolean isCompared(Litmus.Case testCase) {
         Column unpatched = base;
         return unpatched != null

@@ -17,6 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Renders an {@link OutcomeTable} or a {@link JointTable}, as text or as rows for the JSON and HTML reports.
  *
+ * <p>The <em>outcome</em> ({@link Answer}) of a run consists of <em>facts</em>, such as the tag that a call has read. A
+ * column is a kernel or a design, and a row counts the runs with one outcome.
+ *
  * <p>To keep the rows short, the facts are sorted into two groups. The <em>shared</em> facts have the same value in
  * every outcome, and are printed once beside their call. The <em>varying</em> facts are printed in the row of each
  * outcome, after the number of its runs in each column.
@@ -30,7 +33,9 @@ final class OutcomeText {
     private final Litmus test;
     private final List<String> headings;
     private final Function<Litmus.Case, List<CaseRuns>> runsOf;
+    /** The rows of outcomes, each with the cases that have it. */
     private final Map<OutcomeTable.Row, List<Litmus.Case>> rows;
+    /** The outcome of each row. */
     private final List<Answer> outcomes;
 
     /** The facts that the test asks for. They are printed even if they have their usual value. */
@@ -68,6 +73,7 @@ final class OutcomeText {
                 .toList();
     }
 
+    /** The table as text: a line for each call that shows something, the headings, and the rows. */
     List<String> lines() {
         Map<FailedRow, List<Litmus.Case>> failed = failedRows();
         if (rows.isEmpty() && failed.isEmpty()) {
@@ -84,6 +90,7 @@ final class OutcomeText {
         return lines;
     }
 
+    /** The table as data: the shared facts, the rows of outcomes, and then the rows of failed runs. */
     OutcomeRows forReports() {
         List<OutcomeRows.Row> shown = new ArrayList<>();
         rows.forEach((row, cases) -> shown.add(reportRow(row, cases)));
@@ -154,16 +161,16 @@ final class OutcomeText {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
         // Unknown facts are printed only if the row would otherwise have nothing that sets it apart.
-        boolean wouldBeEmpty = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
+        boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);
-            if (row.outcome().calls().get(call).isEmpty()
-                    && !outcomesWith(call, outcomes).isEmpty()) {
+            boolean isMadeHere = !row.outcome().calls().get(call).isEmpty();
+            if (!isMadeHere && !outcomesWith(call, outcomes).isEmpty()) {
                 facts.add("(call " + label + " is not made)");
                 continue;
             }
             for (Fact fact : varyingFacts) {
-                if (fact.call() == call && (wouldBeEmpty || !isUnknownAndUnasked(fact, row.outcome()))) {
+                if (fact.call() == call && (printsUnknownFacts || !isUnknownAndUnasked(fact, row.outcome()))) {
                     facts.add(label + ":" + fact.textIn(row.outcome()));
                 }
             }

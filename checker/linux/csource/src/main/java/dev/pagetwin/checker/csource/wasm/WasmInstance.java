@@ -22,7 +22,8 @@ import run.endive.wasm.types.MemoryLimits;
  * imports that it is given. Not thread-safe.
  *
  * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}. If the module has
- * {@link LineProbes}, each call gets a step limit, and a crash becomes a {@link Trap} that names the source line.
+ * {@link LineProbes}, which are inserted code that counts and marks each source line that runs, each call gets a step
+ * limit, and a crash becomes a {@link Trap} that names the source line.
  */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */
@@ -50,10 +51,12 @@ public final class WasmInstance {
     }
 
     private static final long[] NO_RESULT = {};
+    /** Marks an import that has no handler. It is never called. */
     private static final ImportHandler UNKNOWN = arguments -> 0;
 
     private final WasmModule code;
     private final Instance instance;
+    /** The C stack pointer; null if the module does not export one. */
     private final @Nullable GlobalInstance stackPointer;
     /** The addresses of the probes' variables for the remaining steps and the current line; 0 without probes. */
     private final int stepsAddress;
@@ -72,11 +75,11 @@ public final class WasmInstance {
     public WasmInstance(
             WasmModule code, int pages, Map<String, ImportHandler> handlers, Function<MemoryLimits, Memory> memory) {
         this.code = code;
-        List<ImportFunction> host = new ArrayList<>();
+        List<ImportFunction> hostFunctions = new ArrayList<>();
         for (WasmModule.Import imported : code.imports()) {
             ImportHandler handler = handlers.getOrDefault(imported.name(), UNKNOWN);
             boolean returns = !imported.type().returns().isEmpty();
-            host.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
+            hostFunctions.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
                 if (handler == UNKNOWN) {
                     throw new Trap("a call of " + imported.name() + ", which is undefined");
                 }
@@ -85,7 +88,7 @@ public final class WasmInstance {
             }));
         }
         this.instance = Instance.builder(code.module())
-                .withImportValues(ImportValues.builder().withFunctions(host).build())
+                .withImportValues(ImportValues.builder().withFunctions(hostFunctions).build())
                 .withMemoryLimits(new MemoryLimits(pages, pages))
                 .withMemoryFactory(memory)
                 .withMachineFactory(code.machine())
@@ -107,7 +110,12 @@ public final class WasmInstance {
     /** The end address of the C globals, excluding those of the line probes. */
     public int variablesEnd() {
         int end = address("__data_end");
-        return stepsAddress == 0 ? end : Math.min(end, Math.min(stepsAddress, Math.min(lineAddress, address("pt_ran"))));
+        if (!hasProbes()) {
+            return end;
+        }
+        // The probes' variables come last, so the others end where the first of those begins.
+        int firstOfProbes = Math.min(stepsAddress, Math.min(lineAddress, address("pt_ran")));
+        return Math.min(end, firstOfProbes);
     }
 
     /** An exported function. The host may call it while another call is suspended in an import or a memory access. */
@@ -123,7 +131,7 @@ public final class WasmInstance {
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
         int outerSteps = 0;
-        if (stepsAddress != 0) {
+        if (hasProbes()) {
             outerSteps = memory().readInt(stepsAddress);
             memory().writeI32(stepsAddress, LineProbes.STEPS);
         }
@@ -133,8 +141,9 @@ public final class WasmInstance {
         } catch (WasmEngineException e) {
             throw toTrap(e);
         } catch (Trap e) {
-            // The trap of a nested call has its line already.
-            throw e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException ? e : toTrap(e);
+            // The trap of a nested call has been through toTrap, and has its line already.
+            boolean hasLine = e.getCause() instanceof Trap || e.getCause() instanceof WasmEngineException;
+            throw hasLine ? e : toTrap(e);
         } catch (Unsupported e) {
             throw new Unsupported(List.of(
                     String.valueOf(toTrap(e).getMessage()),
@@ -143,7 +152,7 @@ public final class WasmInstance {
             if (stackPointer != null) {
                 stackPointer.setValue(outerStack);
             }
-            if (stepsAddress != 0) {
+            if (hasProbes()) {
                 memory().writeI32(stepsAddress, outerSteps);
                 collectExecutedLines();
             }
@@ -177,6 +186,11 @@ public final class WasmInstance {
         return inspecting;
     }
 
+    private boolean hasProbes() {
+        return stepsAddress != 0;
+    }
+
+    /** Clears {@code pt_ran}, the C array in which each probe sets a byte when its line runs. */
     private void clearExecutedLines() {
         int flagsAddress = address("pt_ran");
         memory().fill((byte) 0, flagsAddress, flagsAddress + lineCount());
@@ -204,8 +218,8 @@ public final class WasmInstance {
     /** Describes a failure by its source line, its reason and the C call stack. */
     private Trap toTrap(RuntimeException e) {
         LineProbes lines = code.lines();
-        boolean endless = stepsAddress != 0 && memory().readInt(stepsAddress) == 0;
-        String reason = endless
+        boolean ranOutOfSteps = hasProbes() && memory().readInt(stepsAddress) == 0;
+        String reason = ranOutOfSteps
                 ? "did not return after " + LineProbes.STEPS + " lines"
                 : String.valueOf(e.getMessage()).replaceFirst("^(out of bounds memory access):.*", "$1");
         String place = lines == null ? "" : lines.place(memory().readInt(lineAddress));

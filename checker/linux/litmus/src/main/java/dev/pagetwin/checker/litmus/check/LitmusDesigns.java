@@ -34,7 +34,8 @@ import java.util.function.Predicate;
 
 /**
  * Runs litmus tests on one or more designs, and turns their outcomes, claims and failures into test results. A failure
- * is shrunk and written as a counterexample.
+ * is shrunk to few steps, and written as a counterexample file. A <em>design</em> is an implementation of the model,
+ * which is compared with the specification. Its runs of a test make one column of that test's table of outcomes.
  *
  * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
  * instance accumulates verdicts, so use it for one such call.
@@ -92,13 +93,12 @@ public final class LitmusDesigns {
                 break;
             }
             if (designs.size() == 1) {
-                
                 results.addAll(runOnSingleDesign(test));
-                } else {
+            } else {
                 results.addAll(runOnSeveralDesigns(test));
-                }
-                }
-        addCoverage(results);
+            }
+        }
+        addUntestedCode(results);
         StringJoiner conclusion = new StringJoiner("; ").add(FileResults.counts(verdicts));
         caveats.forEach(conclusion::add);
         List<Design> subjects = designs.stream().map(Judged::design).toList();
@@ -107,8 +107,9 @@ public final class LitmusDesigns {
     }
 
     /**
-     * Adds a column for each design to the kernels' tables, which are keyed by the names of their tests. The conclusion
-     * has only the caveats.
+     * Runs the tests on each design, and adds its column to the kernels' tables.
+     *
+     * @param tables the table of each test, by the test's name
      */
     public AddedColumns runBeside(List<Litmus> tests, Map<String, JointTable> tables) {
         List<ColumnResult> columns = new ArrayList<>();
@@ -118,23 +119,23 @@ public final class LitmusDesigns {
         List<TestResult> results = new ArrayList<>();
         columns.forEach(column -> results.add(column.forReports()));
         boolean failed = results.stream().anyMatch(TestResult::isNewFailure);
-        addCoverage(results);
+        addUntestedCode(results);
         List<String> notes = new ArrayList<>();
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
         return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), null, null));
     }
 
-    /** The test's own result comes first, and carries the table. */
+    /** Runs a test on the only design. The test's own result comes first, and carries the table. */
     private List<TestResult> runOnSingleDesign(Litmus test) {
-        DesignColumn column = column(test, designs.get(0));
-        List<TestResult> results = judge(designs.get(0), column, testCase -> false, column.lines());
+        DesignColumn column = runColumn(test, designs.get(0));
+        List<TestResult> results = judge(designs.get(0), column, /* hasGap= */ testCase -> false, column.lines());
         if (!column.table().test().cases().isEmpty()) {
             results.set(0, results.get(0).withOutcomes(column.table().forReports()));
         }
         return results;
     }
 
-    /** A result for the joint table comes first, and then the results of its columns. */
+    /** Runs a test on each design. A result for the joint table comes first, and then those of its columns. */
     private List<TestResult> runOnSeveralDesigns(Litmus test) {
         JointTable table = new JointTable();
         List<ColumnResult> ofColumns = addColumns(test, table);
@@ -147,7 +148,7 @@ public final class LitmusDesigns {
     }
 
     /** Adds a result for the code of each design that no test has executed. */
-    private void addCoverage(List<TestResult> results) {
+    private void addUntestedCode(List<TestResult> results) {
         for (Judged subject : designs) {
             List<TestResult> gaps = DesignCoverage.gaps(subject.design);
             results.addAll(gaps);
@@ -168,7 +169,7 @@ public final class LitmusDesigns {
         List<ColumnResult> results = new ArrayList<>();
         for (Judged subject : designs) {
             DesignColumn column =
-                    reference != null && subject.design == Designs.reference() ? reference : column(test, subject);
+                    reference != null && subject.design == Designs.reference() ? reference : runColumn(test, subject);
             if (!column.table().test().cases().isEmpty()) {
                 table.add(subject.heading, column.table());
             }
@@ -179,16 +180,21 @@ public final class LitmusDesigns {
         return results;
     }
 
-    private DesignColumn column(Litmus test, Judged subject) {
+    private DesignColumn runColumn(Litmus test, Judged subject) {
         return DesignColumn.run(test, subject.design, subject.compare, context.progress(), context.stop());
     }
 
-    /** Returns the verdict of the test, followed by the results of the design's failures and of the broken claims. */
+    /**
+     * Returns the verdict of the test, followed by the results of the design's failures and of the broken claims.
+     *
+     * @param hasGap whether a kernel has shown an outcome of a case that the model does not allow
+     * @param detail the lines to print below the verdict
+     */
     private List<TestResult> judge(
             Judged subject, DesignColumn column, Predicate<Litmus.Case> hasGap, List<String> detail) {
         List<TestResult> results = new ArrayList<>();
         for (DesignFailure failure : column.failures()) {
-            results.add(results.size() < MAX_SHRUNK ? shrunk(subject, failure) : unshrunk(failure));
+            results.add(results.size() < MAX_SHRUNK ? shrinkAndWrite(subject, failure) : reportUnshrunk(failure));
         }
         List<TestResult> claims = column.brokenClaims(hasGap);
         TestResult verdict = column.verdict(claims).withDetail(String.join("\n", detail));
@@ -197,17 +203,18 @@ public final class LitmusDesigns {
         boolean diverged = !results.isEmpty();
         // Results with equal signatures count as one failure, so the test takes the signature of its first failure.
         results.add(0, diverged ? verdict.withSignature(results.get(0).signature()) : verdict);
+        // After a failure of the design, a claim that merely cannot be judged is not worth a result.
         claims.stream().filter(claim -> !diverged || claim.isNewFailure()).forEach(results::add);
         return results;
     }
 
-    private TestResult shrunk(Judged subject, DesignFailure failure) {
+    private TestResult shrinkAndWrite(Judged subject, DesignFailure failure) {
         context.progress().at("shrinking a failure of " + subject.heading, 0, 0);
-        Counterexample cex = failure.shrunk(subject.design, subject.compare, context.stop());
-        return writer.write(cex, subject.design, Wrap.words("", failure.origin()));
+        Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());
+        return writer.write(counterexample, subject.design, Wrap.words("", failure.origin()));
     }
 
-    private static TestResult unshrunk(DesignFailure failure) {
+    private static TestResult reportUnshrunk(DesignFailure failure) {
         Divergence divergence = Texts.clean(failure.run().divergence());
         return ModelVerdicts.judge(new Diverged(failure.origin(), divergence.summary() + "; not shrunk"))
                 .withSignature(Failures.signature(divergence));

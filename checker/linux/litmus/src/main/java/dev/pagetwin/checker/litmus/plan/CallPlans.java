@@ -32,6 +32,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * explained by a write fault. A call or an argument that the model does not support gets a plan that only names what is
  * lacking, and the test is skipped. {@link OpCalls} has the reverse mapping.
  *
+ * <p>The plans are built from the combinators of {@link Plans}. A {@link Span} is the call's range of pages.
+ * {@code span.advise(refuses, plan)} runs a plan on its mapped parts as madvise(2) does, and returns EINVAL at a VMA
+ * that {@code refuses}. {@code span.untilHole(plan)} stops at the first unmapped page.
+ *
  * @param sizes the folio sizes that are enabled
  * @param shownGranules the granules that {@code read} shows
  */
@@ -46,7 +50,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
      * The arguments that the plans support with every value. Whoever runs the plans takes care of races and injected
      * failures.
      */
-    private static final Set<Arg> FOLLOWED = EnumSet.of(
+    private static final Set<Arg> SUPPORTED_ARGS = EnumSet.of(
             Arg.MM,
             Arg.CHILD,
             Arg.VA,
@@ -75,7 +79,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             Arg.DELAY);
 
     /** The values of other arguments that the plans support, besides their defaults. */
-    private static final Set<String> FOLLOWED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
+    private static final Set<String> SUPPORTED_VALUES = Set.of("prot=ro", "prot=none", "map=shared", "view=each");
 
     /** For {@link Span#advise}: no VMA refuses the advice. */
     private static final Predicate<Vma> NEVER_REFUSED = vma -> false;
@@ -99,15 +103,16 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
 
     /** What the model lacks of a call in every state, such as {@code mmap map=private}; null if nothing. */
     public static @Nullable String lacking(Call call) {
-        return new CallPlans(FolioSizes.SMALL, List.of()).planOf(call) instanceof Plans.Lack lack ? lack.feature() : null;
+        Plan plan = new CallPlans(FolioSizes.SMALL, List.of()).planOf(call);
+        return plan instanceof Plans.Lack lack ? lack.feature() : null;
     }
 
     /** Checks that the model supports the call's arguments, and looks the call up in the three tables below. */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
-            if (call.has(arg) && !FOLLOWED.contains(arg)) {
+            if (call.has(arg) && !SUPPORTED_ARGS.contains(arg)) {
                 String written = arg.text() + "=" + call.word(arg);
-                if (!FOLLOWED_VALUES.contains(written)) {
+                if (!SUPPORTED_VALUES.contains(written)) {
                     return lacks(call.type().text() + " " + written);
                 }
             }
@@ -128,6 +133,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         return switch (call.type()) {
             case READ -> accesses.read(shownGranules);
             case LOAD, MEM_READ -> accesses.load();
+            // A direct write to a file reads the page, and a direct read from a file writes it.
             case VM_READ, DIRECT_WRITE -> accesses.pinnedLoad();
             case LDG -> accesses.ldg();
             case CHECKED_LOAD -> accesses.checkedLoad();
@@ -192,7 +198,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case WILLNEED -> span.advise(NEVER_REFUSED, AdvicePlans::willneed);
             case RECLAIM -> ReclaimPlans.reclaimAll(call.len(), call.get(Arg.WAIT), sizes);
             case SWAPOFF -> ReclaimPlans.swapoff();
-            case MIGRATE -> AdvicePlans.migrate(span, call.get(Arg.NODE), call.has(Arg.MOVE));
+            case MIGRATE -> AdvicePlans.migrate(span, call.get(Arg.NODE), /* onlyExclusive= */ call.has(Arg.MOVE));
             case SOFT_OFFLINE -> accesses.softOffline();
             case SPLIT -> AdvicePlans.split(span, call.get(Arg.ORDER));
             case COLLAPSE -> AdvicePlans.collapse(span, sizes);

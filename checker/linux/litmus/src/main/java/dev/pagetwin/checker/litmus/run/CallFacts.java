@@ -52,14 +52,18 @@ final class CallFacts {
     private final List<Integer> granules;
     private final Set<String> askedFacts;
     private final ReachedLimits limits;
+    /** Translates the model's page data back into the bytes that the test has written. */
     private final DataValues data;
     private final Answer.Facts facts = new Answer.Facts();
+    /** The value of each counter that the call has changed, by name. */
     private final Map<String, Integer> counters = new HashMap<>();
+    /** The counters whose value in Linux the model cannot tell for this call. */
     private final Set<String> unknownCounters = new HashSet<>();
     private String result = "0";
 
     /** How many data values the call has reported. This tells the page and granule of the next one. */
     private int granulesRead;
+    /** Whether the call has taken a swap fault. */
     private boolean hasSwappedIn;
 
     /**
@@ -74,6 +78,7 @@ final class CallFacts {
         this.data = data;
     }
 
+    /** Records something that the call's plan has reported. */
     void add(Remark remark) {
         switch (remark.kind()) {
             case RESULT -> result = remark.value();
@@ -91,22 +96,32 @@ final class CallFacts {
         }
     }
 
+    /**
+     * Adds a value of a fact, or "unknown" if the test asks for the fact and a limit hides it.
+     *
+     * @param isInSwap whether the fact is about a page in swap
+     */
     private void addFact(String name, String value, boolean isInSwap) {
         facts.add(name, askedFacts.contains(name) ? limits.valueOf(name, value, isInSwap) : value);
     }
 
     /** Notes the state in which the call begins. */
     void begin(Machine m) {
-        addResidency(m, -1);
+        addResidency(m, /* sign= */ -1);
     }
 
-    /** Notes that the call has returned. A limit that a later call meets does not touch its counters. */
+    /**
+     * Notes that the call has returned, and decides now which counters are unknown. So a limit that only a later call
+     * meets does not affect them.
+     */
     void end(Machine m) {
-        addResidency(m, 1);
+        addResidency(m, /* sign= */ 1);
         for (String name : askedFacts) {
-            if (isCounted(name)
-                    && limits.valueOf(name, measure(name), /* isInSwap= */ false)
-                            .equals(Answer.UNKNOWN)) {
+            if (!isCounted(name)) {
+                continue;
+            }
+            String value = limits.valueOf(name, measure(name), /* isInSwap= */ false);
+            if (value.equals(Answer.UNKNOWN)) {
                 unknownCounters.add(name);
             }
         }
@@ -125,6 +140,7 @@ final class CallFacts {
         }
     }
 
+    /** Whether the model has a counter of this name. */
     private static boolean isCounted(String name) {
         return COUNTERS.contains(name) || Residency.named(name) != null;
     }
@@ -132,10 +148,8 @@ final class CallFacts {
     /** Counts an operation that has succeeded. */
     void count(Op op, Machine before, Machine after) {
         if (op instanceof Reclaim.Writeback write && after.slotOf(write.page()) != null) {
-            countFolio(
-                    ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN,
-                    before,
-                    write.page());
+            String counter = ReclaimPlans.isZeroFilled(before, write.page()) ? ZEROES_SWAPPED : PAGES_WRITTEN;
+            countFolio(counter, before, write.page());
         } else if (op instanceof Migrate.Move move) {
             countFolio(PAGES_MIGRATED, before, move.page());
         } else if (op instanceof SwapIn.Read read) {

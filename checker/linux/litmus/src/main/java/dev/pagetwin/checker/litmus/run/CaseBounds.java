@@ -1,5 +1,6 @@
 package dev.pagetwin.checker.litmus.run;
 
+import java.util.ArrayList;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
@@ -26,7 +27,10 @@ final class CaseBounds {
     /** {@code CONT_PTES} with 4K pages. */
     private static final int CONT_PTES = 16;
 
-    /** Data pages for each page of tag storage. The real ratio would put every small test into one block. */
+    /**
+     * The data pages whose tags fit into one page of tag storage, for designs that manage such storage. With the
+     * hardware's ratio, one page would hold the tags of a whole small test.
+     */
     private static final int STORAGE_RATIO = 2;
 
     private static final int PMD_PAGES = 1 << Bounds.MAX_ORDER;
@@ -85,17 +89,22 @@ final class CaseBounds {
     private CaseBounds() {}
 
     /**
-     * The simplest machine that the design can run on. It has contpte if there are large folios and the design allows
-     * that, or if the design needs it.
+     * The simplest machine on which the design can run the program. It has contpte (arm64's contiguous PTEs) if the
+     * program has large folios and the design allows contpte, or if the design needs it.
      */
     static Bounds fitting(Program program, Design design) throws ModelLacks {
         Bounds plain = plain(program, design);
-        Bounds wanted = design.managesTagStorage() ? withTagStorage(plain) : plain;
-        Bounds contpte = wanted.withCont(CONT_PTES);
-        if (plain.order() > 0) {
-            return design.skipReason(contpte) == null ? contpte : wanted;
+        Bounds withoutContpte = design.managesTagStorage() ? withTagStorage(plain) : plain;
+        Bounds contpte = withoutContpte.withCont(CONT_PTES);
+        boolean hasLargeFolios = plain.order() > 0;
+        if (hasLargeFolios) {
+            return canRun(design, contpte) ? contpte : withoutContpte;
         }
-        return design.skipReason(wanted) == null ? wanted : contpte;
+        return canRun(design, withoutContpte) ? withoutContpte : contpte;
+    }
+
+    private static boolean canRun(Design design, Bounds bounds) {
+        return design.skipReason(bounds) == null;
     }
 
     /** A machine without contpte and without dynamic tag storage. */
@@ -113,12 +122,14 @@ final class CaseBounds {
         return new Bounds(demand.processes, addresses, NODES * framesPerNode, slots, granules, Content.TAGS, CallPlans.DATA_VALUES, profile(program.setup(), design), demand.filePages, order, /* devices= */ 1, /* cont= */ 0, /* regions= */ List.of());
     }
 
+    /** The page frames that one NUMA node needs to hold all pages of the program. */
     private static int framesPerNode(Demand demand) {
         int order = demand.order;
         // Each process may get its own copy of each page. Large folios need room for one more: such a folio stays
         // allocated while any page of it is in use, beside the copies that have replaced its other pages.
-        int copies = order == 0 || order == Bounds.MAX_ORDER ? demand.processes : demand.processes + 1;
-        int folios = (demand.mappedPages + (1 << order) - 1) >> order;
+        boolean hasMidSizeFolios = order != 0 && order != Bounds.MAX_ORDER;
+        int copies = hasMidSizeFolios ? demand.processes + 1 : demand.processes;
+        int folios = (demand.mappedPages + (1 << order) - 1) >> order; // rounded up
         // Few programs copy every page, so the cap rarely matters. A case that runs out of frames is skipped then.
         return Math.min(Pfn.MAX / NODES, (folios * copies + demand.spareFolios) << order);
     }
@@ -128,6 +139,7 @@ final class CaseBounds {
         return call.is(Arg.MAP, "shared") || namesOffsetOnly;
     }
 
+    /** Whether the program collapses pages into a THP after a call that may have swapped some out. */
     private static boolean collapsesAfterSwap(Program program) {
         Set<CallType> pagingOut = Set.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE, CallType.RECLAIM);
         return program.calls().stream()
@@ -173,10 +185,13 @@ final class CaseBounds {
         if (NODES * framesPerNode > Pfn.MAX) {
             throw new ModelLacks("room for the tag storage of " + plain.pages() + " pages");
         }
-        List<Region> regions = Stream.of(0, framesPerNode)
-                .map(start -> new Region(
-                        start + tagPages, framesPerNode - tagPages, start, tagPages, 1 << plain.order(), STORAGE_RATIO))
-                .toList();
-        return plain.withPages(NODES * framesPerNode).withRegions(regions);
+        int dataPages = framesPerNode - tagPages;
+        List<Region> regions = new ArrayList<>();
+        for (int node = 0; node < NODES; node++) {
+            int firstTagPage = node * framesPerNode;
+            int firstDataPage = firstTagPage + tagPages;
+            regions.add(new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << plain.order(), STORAGE_RATIO));
+        }
+        return plain.withPages(NODES * framesPerNode).withRegions(List.copyOf(regions));
     }
 }

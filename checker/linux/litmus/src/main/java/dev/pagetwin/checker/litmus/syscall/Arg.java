@@ -16,16 +16,19 @@ import java.util.Locale;
  *   <li>the least and the greatest value, for a number.
  * </ul>
  *
- * <p>The least value is the default. The arguments from {@code PAGES} to {@code POOL} are mainly those of the
- * {@code setup} line, which holds the settings of a whole program.
+ * <p>The least value is the default. The <em>test range</em> is the range of addresses that a program works on. A
+ * <em>granule</em> is the part of a page that has one MTE tag. The <em>base</em> is the kernel without the patch.
  */
 public enum Arg {
+    // The process, and the pages that a call works on.
     MM("the calling process", "A B C"),
     CHILD("the new process", "A B C"),
     VA("the first page, counted from the start of the test range", 0, 8191),
     OFF("the first page in the file", 0, 8191),
     LEN("the number of pages, by default 1", 1, 8192),
     TO("the first page of the destination", 0, 8191),
+
+    // mremap, mmap and mprotect.
     GROW("the pages that mremap() adds", 0, 8191),
     SHRINK("the pages that mremap() unmaps at the end", 0, 8191),
     DONTUNMAP("MREMAP_DONTUNMAP"),
@@ -38,23 +41,33 @@ public enum Arg {
     DEVICE("maps device memory through /dev/mem"),
     WIDE("the mapping goes on for 4 GiB, and so owns whole page tables"),
     BEYOND("the mapping ends past the largest file size"),
+
+    // Reads and writes.
     GRANULE("the first granule in each page", 0, Content.GRANULES - 1),
     GRANULES("the number of granules in each page", 1, Content.GRANULES),
     DATA("the byte that fills a granule; noise from " + Content.NOISE + " on", 0, Content.TORN - 1),
     TAG("the MTE tag", 0, Content.TAGS - 1),
     VARY("the value counts up by page, or also by granule", "no by-page by-granule"),
     IO("the I/O is buffered, O_DIRECT on the whole page, or RWF_DONTCACHE", "buffered direct dontcache"),
+
+    // userfaultfd.
     MODE("the userfaultfd mode", "missing wp missing+wp minor"),
-    /** The registration ends the mode for write protection, which some kernels refuse. */
+    /**
+     * The range may be registered for write protection already, and this registration ends that. Some kernels refuse.
+     */
     ENDS_WP("the range may be in WP mode before"),
     WP("write-protects"),
     SCAN("uses PAGEMAP_SCAN in place of read()"),
+
+    // The calls guest.*, which a KVM guest makes. FLAW selects the invalid request of guest.refusal.
     LOG("the guest's memory slot logs dirty pages, and a write must show in that log"),
     CUT("the buffer ends before the tags of the last page"),
     FLAW(
             "what is wrong, by default the flags of KVM_ARM_MTE_COPY_TAGS",
             "flags reserved-0 reserved-1 address length too-long no-slot peek-buffer poke-buffer"
                     + " logging no-mte late-mte file-slot"),
+
+    // The calls mte.*, each of which tests one thread's MTE settings: see ThreadAbi.
     ENABLE("PR_TAGGED_ADDR_ENABLE"),
     CHECKS("the tag check modes that the thread asks for", "none sync async both"),
     STORE_ONLY("PR_MTE_STORE_ONLY"),
@@ -62,9 +75,9 @@ public enum Arg {
     TCO("PSTATE.TCO is set"),
     PREFERRED("the CPU's mte_tcf_preferred", "unchanged async sync asymm"),
     /**
-     * In {@code switch} a thread with other settings runs, and in {@code preempt} it does so after an interrupt.
-     * {@code move} goes to the CPU that has the preference. With {@code ptrace} a tracer makes the settings, in place
-     * of prctl().
+     * The event between a thread's settings and its observation. In {@code switch} a thread with other settings runs,
+     * and in {@code preempt} it does so after an interrupt. In {@code move} the thread migrates to the CPU that has the
+     * {@link #PREFERRED} mode. With {@code ptrace} a tracer makes the settings, in place of prctl().
      */
     ACROSS(
             "what comes between the settings and the observation",
@@ -84,6 +97,8 @@ public enum Arg {
             "set-arguments get-arguments disabled-abi peek-hole poke-hole peek-untagged poke-untagged"
                     + " peek-buffer poke-buffer peek-short poke-short kernel-buffer iovec read-only-iovec"
                     + " undumpable unknown-bit preference store-only"),
+
+    // Migration, inspection, and other calls that a process must not notice.
     NODE("the NUMA node", 0, 1),
     VIA("the system call that migrates, by default move_pages()", "move_pages mbind migrate_pages"),
     MOVE("the pages that may move: MPOL_MF_MOVE_ALL or MPOL_MF_MOVE", "all exclusive"),
@@ -104,6 +119,8 @@ public enum Arg {
     WAIT("microseconds to sleep, or for which reclaim may try longer", 0, 1_000_000),
     COUNT("the number of children", 1, 200),
     NO_ROOM("the swap device is too small for the image"),
+
+    // The setup line, which holds the settings of a whole program. A few calls change these later.
     PAGES("the size of the test range and of the program's file", 1, 8192),
     BELOW("the pages of the range below a page table boundary", 0, 8191),
     HUGETLB("if not 0, each page is a hugetlb page of this order", 0, 13),
@@ -127,7 +144,10 @@ public enum Arg {
     READAHEAD("the swap readahead, by default VMA-based", "vma cluster none"),
     LIMIT("if not 0, memory.max in pages", 0, 4096),
     SLOW_IO("asynchronous I/O advances only while the program waits"),
-    /** The model has neither I/O that outlasts a call nor LRU batches, so a kernel is compared with it in this way. */
+    /**
+     * The model has neither I/O that outlasts a call nor LRU batches. This setting makes a kernel finish both before
+     * each call, so that it can be compared with the model.
+     */
     SETTLED(
             "I/O ends and the LRU batches are drained before each call; if checked, each observe is held to the rules on"
                     + " reclaim and mlock",
@@ -147,6 +167,8 @@ public enum Arg {
     HANDLER("what a thread does about userfaults, in place of SIGBUS", "none fill unregister register"),
     TRACKING("userfaultfd has UFFD_FEATURE_WP_UNPOPULATED, or WP_ASYNC", "plain unpopulated async"),
     POOL("the hugetlb pool is too small, or has only surplus pages", "ample tight surplus"),
+
+    // The arguments that every call takes: see COMMON.
     /**
      * The call's n-th allocation fails. If the call then fails, it is repeated without injection, and must complete.
      */
@@ -159,7 +181,10 @@ public enum Arg {
     RACE("this many following calls run in a second thread", 0, 4),
     KILL("the process gets SIGKILL during the call"),
     DELAY("nanoseconds (instructions in QEMU) until the race or SIGKILL", 0, 100_000_000),
-    /** The second preemption of a race. It has no effect on a call outside the second thread, or with two CPUs. */
+    /**
+     * Set on a call of a race's second thread: when to switch back to the first thread. It has no effect on other
+     * calls, or with two CPUs.
+     */
     RESUME("nanoseconds into this racing call until the first thread goes on", 0, 100_000_000),
     RESUME_FLUSH("on two CPUs, the first thread goes on while this racing call's n-th TLB flush is under way", 0, 999);
 
@@ -190,6 +215,7 @@ public enum Arg {
         this.max = max;
     }
 
+    /** The inverse of {@link #text()}. */
     static Arg named(String text) {
         return valueOf(text.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
@@ -228,7 +254,9 @@ public enum Arg {
      * @throws IllegalArgumentException if the text is no value of this argument
      */
     public int parse(String text) {
-        int value = words.isEmpty() && text.matches("\\d{1,9}") ? Integer.parseInt(text) : words.indexOf(text);
+        boolean isNumber = words.isEmpty() && text.matches("\\d{1,9}");
+        // Any other text that is not among the words gives -1, which is out of range.
+        int value = isNumber ? Integer.parseInt(text) : words.indexOf(text);
         if (value < min || value > max) {
             String expected = words.isEmpty() ? min + " to " + max : String.join(", ", words);
             throw new IllegalArgumentException("found " + text() + "=" + text + ", expected " + expected);

@@ -14,7 +14,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Rule#limit}.
  *
  * <p>A call is <em>defined</em> if the specification says what it does in the current state. An <em>unchecked</em>
- * program may also make most undefined calls.
+ * program may also make most undefined calls. A <em>step</em> is one call together with those that race with it in a
+ * second thread. A call is <em>killed</em> if its process gets SIGKILL during it.
  */
 public final class Limits {
     /** The most pages of a test range at address 0. With 64K pages, more would reach the executor's own code. */
@@ -38,14 +39,15 @@ public final class Limits {
             MTE_REFUSAL,
             HIBERNATE);
 
-    /** Further calls that even an unchecked program makes only where they are defined. */
+    /** Calls besides {@link #UNDISTURBED} that even an unchecked program makes only where they are defined. */
     private static final Set<CallType> ALWAYS_CHECKED = EnumSet.of(SETUP, DMA, FORK, SPLIT);
 
-    /** Further calls that are never raced. */
+    /** Calls besides {@link #UNDISTURBED} that are never raced. */
     private static final Set<CallType> NO_RACE = EnumSet.of(GUEST_POKE, UFFD_PROTECTED);
 
     /**
-     * Further calls that are never killed: they would leave a helper process or a setting behind, or lose their result.
+     * Calls besides {@link #UNDISTURBED} that are never killed: they would leave a helper process or a setting behind,
+     * or lose their result.
      */
     private static final Set<CallType> UNKILLABLE = EnumSet.of(
             PTRACE_PEEK,
@@ -61,7 +63,10 @@ public final class Limits {
             FORK_IDLE,
             NUMA_SCAN);
 
-    /** Calls whose progress no other process can notice. Every invisible call is such a call too. */
+    /**
+     * Calls that may be killed, since no other process can notice how far they got. The same holds for every call that
+     * is {@link CallType#invisible}.
+     */
     private static final Set<CallType> KILLABLE =
             EnumSet.of(READ, PIN, MMAP, MUNMAP, MPROTECT, MREMAP, MLOCK, DONTNEED, FREE, GUARD_INSTALL, UFFD_MOVE);
 
@@ -194,13 +199,14 @@ public final class Limits {
                 && (KILLABLE.contains(type) || type.invisible() || memory.unchecked());
     }
 
+    /** Whether a call in the first thread can race with one in the second. */
     private static boolean mayRace(CallType first, CallType second) {
-        boolean needOneVcpu = first.byGuest() && second.byGuest();
+        boolean bothNeedTheVcpu = first.byGuest() && second.byGuest();
         return second != EXIT
                 && mayRace(first)
                 && mayRace(second)
                 && !(first == second && NOT_REENTRANT.contains(first))
-                && !needOneVcpu
+                && !bothNeedTheVcpu
                 && SHARING_A_RESOURCE.stream().noneMatch(group -> group.contains(first) && group.contains(second));
     }
 

@@ -22,11 +22,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The state holds a <em>set</em> of possible contents for each page, since Linux often has a choice: after
  * {@code MADV_FREE}, for example, a page holds its old data or zeros. A read narrows that set. The {@link Rule} of each
  * call computes the next state with the methods of this class.
+ *
+ * <p>A {@link Page} has its VMA and its possible {@link Value}s. A value is either an anonymous page with a
+ * {@link Content} (data and tags), or stands for whatever the file holds. {@code mm} is the number of a process, and
+ * {@code va} that of a page in the range under test.
  */
 public final class Memory {
     /** The most processes that a program has at a time. */
     public static final int PROCESSES = Arg.MM.max() + 1;
 
+    /** The program's settings, which never change. */
     private final Call setup;
 
     /** The pages of each process; empty for a process that does not exist. */
@@ -97,6 +102,7 @@ public final class Memory {
                 && rule.limit().test(this, call);
     }
 
+    /** Whether a VMA maps the file, and that file is on a disk rather than a memfd. */
     boolean onDisk(Vma vma) {
         return vma.fileBacked() && setup.has(Arg.FILE);
     }
@@ -110,6 +116,7 @@ public final class Memory {
         return processes.get(mm);
     }
 
+    /** The contents that one page of the file may have. */
     Set<Content> file(int offset) {
         return file.get(offset);
     }
@@ -133,6 +140,7 @@ public final class Memory {
         return withProcess(range.mm(), replaced(process(range.mm()), range.va(), range.len(), page));
     }
 
+    /** This state with a change applied to each page of a range. */
     Memory update(Range range, UnaryOperator<Page> change) {
         return set(range, i -> change.apply(page(range.page(i))));
     }
@@ -142,14 +150,15 @@ public final class Memory {
         Memory memory = this;
         for (int mm = 0; mm < PROCESSES; mm++) {
             memory = memory.update(new Range(mm, 0, process(mm).size()), page -> {
-                int at = page.vma().offset();
-                return page.vma().fileBacked() && at >= offset && at < offset + len ? change.apply(page) : page;
+                int pageOffset = page.vma().offset();
+                boolean mapsPart = page.vma().fileBacked() && pageOffset >= offset && pageOffset < offset + len;
+                return mapsPart ? change.apply(page) : page;
             });
         }
         return memory;
     }
 
-    /** Narrows down or changes pages of the file, and nothing else. */
+    /** This state with other possible contents for some pages of the file. The pages of processes stay as they are. */
     Memory withFile(int offset, int len, UnaryOperator<Set<Content>> change) {
         return new Memory(setup, processes, replaced(file, offset, len, i -> change.apply(file(offset + i))));
     }
@@ -159,12 +168,12 @@ public final class Memory {
      * its own copy by now. So its old contents stay possible.
      */
     Memory writeFile(int offset, int len, UnaryOperator<Content> change) {
-        return updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(copies(page)))
+        return updateMappers(offset, len, page -> page.vma().shared() ? page : page.or(valuesIfCopied(page)))
                 .withFile(offset, len, contents -> Sets.map(contents, change));
     }
 
     /** The values that a page would have if it had been copied from the file now. */
-    private Set<Value> copies(Page page) {
+    private Set<Value> valuesIfCopied(Page page) {
         return Sets.flatMap(
                 page.values(),
                 value -> Sets.map(
@@ -172,11 +181,19 @@ public final class Memory {
                         content -> new Value(content, /* lazyFree= */ false, value.writeProtected())));
     }
 
+    /** Whether two states have the same processes, each with the same VMAs. */
     boolean sameVmas(Memory other) {
-        return IntStream.range(0, PROCESSES)
-                .allMatch(mm -> alive(mm) == other.alive(mm)
-                        && IntStream.range(0, process(mm).size())
-                                .allMatch(va -> vma(mm, va).equals(other.vma(mm, va))));
+        for (int mm = 0; mm < PROCESSES; mm++) {
+            if (alive(mm) != other.alive(mm)) {
+                return false;
+            }
+            for (int va = 0; va < process(mm).size(); va++) {
+                if (!vma(mm, va).equals(other.vma(mm, va))) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     /** A state in which each page may be as in either of two states with the same VMAs. */
@@ -185,8 +202,10 @@ public final class Memory {
                 new Memory(setup, processes, replaced(file, 0, pages(), i -> Sets.union(file(i), other.file(i))));
         for (int mm = 0; mm < PROCESSES; mm++) {
             Range whole = new Range(mm, 0, process(mm).size());
-            joined = joined.set(
-                    whole, i -> page(whole.page(i)).or(other.page(whole.page(i)).values()));
+            joined = joined.set(whole, i -> {
+                Page otherPage = other.page(whole.page(i));
+                return page(whole.page(i)).or(otherPage.values());
+            });
         }
         return joined;
     }

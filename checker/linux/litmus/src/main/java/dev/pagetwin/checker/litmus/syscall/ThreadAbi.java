@@ -24,33 +24,33 @@ public final class ThreadAbi {
     /** The tags for which a short buffer of {@code mte.refusal} has room. */
     public static final int SHORT_BUFFER = 5;
 
+    /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
     private static final int PR_MTE_TCF_SHIFT = 1;
     private static final int PR_MTE_TAG_SHIFT = 3;
     private static final int PR_MTE_STORE_ONLY_SHIFT = 19;
 
-    /**
-     * Reads a thread's MTE settings. The tracer reads the register set before any event. Only a new program is sure to
-     * have its initial mappings.
-     */
+    /** {@code mte.state} reads one of a thread's MTE settings. */
     static final Rule STATE = returning(ThreadAbi::expectedState, ThreadAbi::stateText)
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "regset") || !call.has(Arg.ACROSS))
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "initial-tags") || call.is(Arg.ACROSS, "exec"))
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "async-faults") || call.is(Arg.CHECKS, "async"))
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "preferred") || call.has(Arg.PREFERRED))
-            .limitedTo((memory, call) -> !call.is(Arg.SHOW, "boot-preferred") || !call.has(Arg.ACROSS));
+            .limitedTo((memory, call) -> canShow(call));
 
-    /** An access under the thread's tag check mode. The user may have set any preferred mode. */
-    static final Rule ACCESS = returning(ThreadAbi::expectedEffects, (call, result) -> text(result))
+    /**
+     * {@code mte.access} makes one access under the thread's tag check mode. If the thread allows both modes, the CPU's
+     * preferred mode decides. The call must then set that, since the machine's owner may have set any.
+     */
+    static final Rule ACCESS = returning(ThreadAbi::expectedEffects, (call, result) -> effectsText(result))
             .limitedTo((memory, call) -> !call.is(Arg.CHECKS, "both") || call.has(Arg.PREFERRED))
             .limitedTo(
                     (memory, call) -> !call.has(Arg.AMID) || call.word(Arg.BY).startsWith("kernel"));
 
-    /** Returns 1 if the system call has acted on the address. The arguments that could make an alias take no tag. */
+    /**
+     * {@code mte.pointer} passes a pointer to a system call, and returns 1 if that call has acted on the address. A
+     * tagged pointer must be refused where it {@link #couldMakeAlias}.
+     */
     static final Rule POINTER = returning(
             call -> couldMakeAlias(call) && call.has(Arg.TAG) ? 0 : 1,
             (call, result) -> (result == 0 ? "a refusal by " : "success of ") + call.word(Arg.IN));
 
-    /** An invalid request gets its documented result. */
+    /** {@code mte.refusal} makes an invalid request, which must get its documented result. */
     static final Rule REFUSAL = judging(ThreadAbi::judgeRefusal);
 
     /** What an access leads to. The result of {@code mte.access} has one bit for each. */
@@ -59,7 +59,7 @@ public final class ThreadAbi {
         SEGV_MTESERR,
         SEGV_MTEAERR,
         OTHER_SIGSEGV,
-        /** {@code si_addr} is the untagged address. With none of these three it is wrong. */
+        /** The signal's {@code si_addr} is the untagged address. The next two are for a tagged address and for NULL. */
         SI_ADDR,
         TAGGED_SI_ADDR,
         NULL_SI_ADDR,
@@ -68,6 +68,19 @@ public final class ThreadAbi {
     }
 
     private ThreadAbi() {}
+
+    /** Whether the other arguments of {@code mte.state} let it observe what its {@code show=} asks for. */
+    private static boolean canShow(Call call) {
+        return switch (call.word(Arg.SHOW)) {
+            // Neither is tested across an event: the tracer reads the register set before any.
+            case "regset", "boot-preferred" -> !call.has(Arg.ACROSS);
+            // Only a new program is sure to have its initial mappings.
+            case "initial-tags" -> call.is(Arg.ACROSS, "exec");
+            case "async-faults" -> call.is(Arg.CHECKS, "async");
+            case "preferred" -> call.has(Arg.PREFERRED);
+            default -> true;
+        };
+    }
 
     /** Whether {@code mte.pointer} passes its address where a tag would give one page two addresses. */
     public static boolean couldMakeAlias(Call call) {
@@ -99,7 +112,7 @@ public final class ThreadAbi {
                         | settings.get(Arg.INCLUDE) << PR_MTE_TAG_SHIFT
                         | settings.get(Arg.STORE_ONLY) << PR_MTE_STORE_ONLY_SHIFT;
             case "tco" -> settings.get(Arg.TCO);
-            // An empty mask gives tag 0.
+            // The result has a bit for each tag that was generated. With an empty mask, that is only tag 0.
             case "generated-tags" -> Math.max(settings.get(Arg.INCLUDE), 1);
             case "initial-tags" -> 0;
             case "hwcap" -> 1;
@@ -132,7 +145,8 @@ public final class ThreadAbi {
         String by = call.word(Arg.BY);
         String mode = call.get(Arg.TAG) == MEMORY_TAG ? "none" : checkMode(settings, by.endsWith("store"));
         if (by.startsWith("kernel")) {
-            boolean refused = mode.equals("sync") || call.has(Arg.TAG) && !settings.has(Arg.ENABLE);
+            boolean lacksTaggedAbi = call.has(Arg.TAG) && !settings.has(Arg.ENABLE);
+            boolean refused = mode.equals("sync") || lacksTaggedAbi;
             return bits(refused ? Effect.EFAULT : Effect.ACCESS);
         }
         boolean handled = !call.is(Arg.SIGSEGV, "blocked") && !call.is(Arg.SIGSEGV, "ignored");
@@ -164,8 +178,8 @@ public final class ThreadAbi {
     private static String controlText(long control) {
         StringJoiner parts = new StringJoiner(" + ").setEmptyValue("no settings");
         long includeBits = control & ((long) Arg.INCLUDE.max() << PR_MTE_TAG_SHIFT);
-        for (int bit :
-                BitSet.valueOf(new long[] {control & ~includeBits}).stream().toArray()) {
+        BitSet flags = BitSet.valueOf(new long[] {control & ~includeBits});
+        for (int bit : flags.stream().toArray()) {
             parts.add(
                     switch (bit) {
                         case 0 -> "PR_TAGGED_ADDR_ENABLE";
@@ -203,11 +217,13 @@ public final class ThreadAbi {
         return Rule.returns(target.endsWith("short") ? SHORT_BUFFER : Errno.result(error), memory, seen);
     }
 
+    /** Encodes effects as a result of {@code mte.access}. */
     static long bits(Effect... effects) {
         return Stream.of(effects).mapToLong(effect -> 1L << effect.ordinal()).sum();
     }
 
-    private static String text(long result) {
+    /** Decodes a result of {@code mte.access}, or an error of any call. */
+    private static String effectsText(long result) {
         return result <= 0
                 ? "result " + Errno.text(result)
                 : Stream.of(Effect.values())
@@ -223,13 +239,14 @@ public final class ThreadAbi {
             if (seen.result() == expected) {
                 return memory;
             }
-            String found = seen.result() < 0 ? text(seen.result()) : decoder.apply(call, seen.result());
+            String found = seen.result() < 0 ? effectsText(seen.result()) : decoder.apply(call, seen.result());
             throw new Violation(
                     new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, seen.result(), List.of(expected)),
                     "got " + found + ", expected " + decoder.apply(call, expected));
         });
     }
 
+    /** The rule for a call that changes no memory, and whose result {@code judge} checks. */
     private static Rule judging(Rule.Judge judge) {
         return Rule.observing(Rule.ALWAYS, judge).limitedTo(Rule::noShortage);
     }

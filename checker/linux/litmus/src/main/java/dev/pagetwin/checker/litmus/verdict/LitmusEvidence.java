@@ -19,8 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * INCONCLUSIVE. There are three kinds: one unmet claim, a whole test on one design or kernel, and the joint table of
  * several.
  *
- * <p>Results with equal <em>signatures</em> are counted as one failure. A result is <em>beyond the model</em> if it is
- * inconclusive only because of a limit of pagetwin.
+ * <p>A <em>claim</em> is an assertion of the test about its outcomes. A <em>design</em> is an implementation of
+ * pagetwin's model. Results with equal <em>signatures</em> are counted as one failure. A result is <em>beyond the
+ * model</em> if it is inconclusive only because of a limit of pagetwin.
  */
 public sealed interface LitmusEvidence {
     /** The name of the result in reports. */
@@ -49,10 +50,10 @@ public sealed interface LitmusEvidence {
             if (!unmet.isBroken()) {
                 return result;
             }
-            return result.withSignature(
-                            unmet.claim().text() + " in " + unmet.test().fileName())
-                    .withLocation(new TestResult.Location(
-                            unmet.test().name(), unmet.claim().line(), "Claim", List.of()));
+            Claim claim = unmet.claim();
+            String signature = claim.text() + " in " + unmet.test().fileName();
+            TestResult.Location location = new TestResult.Location(unmet.test().name(), claim.line(), "Claim", List.of());
+            return result.withSignature(signature).withLocation(location);
         }
     }
 
@@ -61,10 +62,10 @@ public sealed interface LitmusEvidence {
      *
      * @param runsLeftOut says which runs were not made, or is null
      * @param lackedFacts the facts that the test asks for, and that no run knows
-     * @param caveats what a PASS must add
+     * @param caveats remarks on what was left untested, which the message of a PASS must include
      */
     record ModelLimits(@Nullable String runsLeftOut, List<String> lackedFacts, List<String> caveats) {
-        /** The value for a kernel. */
+        /** No limits, as for a test on a real kernel. */
         public static final ModelLimits NONE = new ModelLimits(null, List.of(), List.of());
     }
 
@@ -82,6 +83,7 @@ public sealed interface LitmusEvidence {
             return table.test().name();
         }
 
+        /** The result of the first claim that fails the test. */
         Optional<TestResult> failedClaim() {
             return openClaims.stream().filter(TestResult::isNewFailure).findFirst();
         }
@@ -114,7 +116,7 @@ public sealed interface LitmusEvidence {
             if (failedClaim().isPresent()) {
                 return counts() + "; a claim does not hold";
             }
-            return obstacle().or(this::unknown).orElseGet(this::answer);
+            return obstacle().or(this::unknown).orElseGet(this::conclusiveMessage);
         }
 
         /**
@@ -128,7 +130,7 @@ public sealed interface LitmusEvidence {
         }
 
         /** The message of a test that is neither failed nor inconclusive. */
-        private String answer() {
+        private String conclusiveMessage() {
             if (asksOnlyForLackedFacts()) {
                 return "the model lacks the fact " + String.join(", and ", limits.lackedFacts) + " here";
             }
@@ -146,15 +148,16 @@ public sealed interface LitmusEvidence {
                     + Phrases.count(table.test().cases().size(), "case");
         }
 
-        /** With one signature, the test and its first broken claim count as one failure. */
+        /** Gives the test the signature and HTML report of its first failed claim, so both count as one failure. */
         @Override
         public TestResult addDetails(TestResult result) {
             TestResult claim = failedClaim().orElse(null);
             if (claim == null) {
                 return result;
             }
-            Supplier<String> pages = claim.html();
-            return (pages == null ? result : result.withHtml(pages)).withSignature(claim.signature());
+            Supplier<String> html = claim.html();
+            TestResult withReport = html == null ? result : result.withHtml(html);
+            return withReport.withSignature(claim.signature());
         }
     }
 
@@ -207,6 +210,7 @@ public sealed interface LitmusEvidence {
                     .min(Comparator.comparing(TestResult::isBeyondModel));
         }
 
+        /** The first failure among the results of the columns. */
         Optional<TestResult> failure() {
             return results().stream().filter(TestResult::isNewFailure).findFirst();
         }

@@ -273,21 +273,26 @@ public final class Protocol {
         TLBI,
         /** A data synchronisation barrier, which waits for earlier TLBIs. */
         DSB,
-        /** {@code now} has the length of the range in bytes, and {@code atomic} says whether reads are revoked too. */
+        /**
+         * A call is about to revoke access to a range. {@code now} has the length of the range in bytes, and
+         * {@code atomic} says whether reads are revoked too.
+         */
         REVOKE,
-        /** {@code now} is 1 if the result is an error. */
+        /** A thread has returned to user space. {@code now} is 1 if the result is an error. */
         RETURN,
         /** No thread could run. */
         IDLE,
         /** A frame was cleared, or a page was copied into it. */
         FILL,
+        /** Tags of a frame were written. */
         TAG_FILL,
         /** A DMB or a store-release. */
         ORDER,
+        /** A frame was given a clean entry, and its folio is clean too. */
         CLEAN_FOLIO,
         /** A thread has dropped a spinlock. */
         UNLOCK,
-        /** {@code now} has the order of the pages. */
+        /** Frames went to or came from the page allocator. {@code now} has their order. */
         RECYCLE,
         END
     }
