@@ -17,7 +17,9 @@ import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
 import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.HashMap;
 import java.util.List;
@@ -207,26 +209,35 @@ public record StateChecks(
     /**
      * Describes the mapping, slot or frame at which the first check has failed.
      *
-     * <p>The specification names a place by a list of ids, such as {@code v2}. The last id decides: its letter gives
-     * the kind of object, and its number the index in the guest's list. An offset in the file stands for a frame or,
-     * beyond the frames, for a slot; see {@link StateAbstraction}.
+     * <p>The specification names a place by a list of ids, such as a process and an address. The type of the last id
+     * gives the kind of object, and its number the index in the guest's list; see {@link StateAbstraction}.
      */
     private static String describeFailedPlace(GuestState guest, Checks checks) {
         List<Object> place = checks.broken().get(0).parts();
-            String id = place.isEmpty() ? "" : String.valueOf(place.get(place.size() - 1));
-        int index = Integer.parseInt(id.substring(1));
-        int frames = Math.max(1, guest.frames().size());
-        return switch (id.charAt(0)) {
-            // A virtual address.
-            case 'v' -> describe(guest, guest.mappings().get(index));
-            // A swap slot.
-            case 's' -> describe(guest, guest.slots().get(index));
-            // A PFN, or an offset in the file.
-            default ->
-                index < frames
-                        ? describe(guest, guest.frames().get(index))
-                        : describe(guest, guest.slots().get(index - frames));
-        };
+        Object id = place.isEmpty() ? null : place.get(place.size() - 1);
+        if (id instanceof Va va) {
+            return describe(guest, guest.mappings().get(va.index()));
+        }
+        if (id instanceof Pfn pfn) {
+            return describe(guest, guest.frames().get(pfn.index()));
+        }
+        if (id instanceof SlotId slot) {
+            return describe(guest, guest.slots().get(slot.index()));
+        }
+        if (id instanceof Offset offset) {
+            // The file has the frames first, and then the slots. The machine has at least one frame.
+            int frames = Math.max(1, guest.frames().size());
+            return offset.index() < frames
+                    ? describe(guest, guest.frames().get(offset.index()))
+                    : describe(guest, guest.slots().get(offset.index() - frames));
+        }
+        // Accounting lists leaked tags as text, for which StateAbstraction has used the name of their slot.
+        for (int i = 0; i < guest.slots().size(); i++) {
+            if (SlotId.of(i).toString().equals(id)) {
+                return describe(guest, guest.slots().get(i));
+            }
+        }
+        return "the check names no mapping, frame or swap slot";
     }
 
     private static String describe(GuestState guest, Mapping mapping) {
