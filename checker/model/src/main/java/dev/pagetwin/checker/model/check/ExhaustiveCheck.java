@@ -54,6 +54,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A failure is written as a counterexample. Otherwise the summary says what was and was not tested.
  * </ol>
  *
+ * @param design the scheme for managing memory tags that is under test
+ * @param compare what is compared after each step
  * @param wanted the seeded (deliberately planted) bug to look for, or null for any divergence
  * @param presets the names of the presets; empty for all that can be exhausted, or for that of the wanted bug
  * @param specOnly whether to search the specification alone, without the design
@@ -78,18 +80,21 @@ public record ExhaustiveCheck(
         return new ExhaustiveCheck(
                 design,
                 compare,
-                null,
+                /* wanted= */ null,
                 presets,
                 /* specOnly= */ false,
                 /* symmetry= */ design.declaresSymmetry(),
-                Question.ANY,
-                Long.MAX_VALUE,
-                null);
+                /* depth= */ Question.ANY,
+                /* maxStates= */ Long.MAX_VALUE,
+                /* table= */ null);
     }
 
     /**
-     * Searches up to the first failure. {@code engine} describes the threads or the cluster for the report.
+     * Searches up to the first failure.
      *
+     * @param remote the cluster to search on, or null to use this machine's threads
+     * @param engine describes the threads or the cluster, for the report
+     * @param writer saves the counterexample of a failure
      * @throws BadInput if a preset is unknown, or the table cannot be written
      */
     public RunResult run(
@@ -116,9 +121,9 @@ public record ExhaustiveCheck(
             FailureWriter writer,
             RunContext context) {
         Throughput throughput = new Throughput();
-        // Only for the unchanged reference is it a gap if an enabled operation never runs.
-        boolean strict = wanted == null && design == Designs.reference();
-        TableFile tableFile = table == null ? null : new TableFile(table, design, strict);
+        // On pagetwin's own reference design, without a seeded bug, each operation that a preset enables must run.
+        boolean requiresEveryOperation = wanted == null && design == Designs.reference();
+        TableFile tableFile = table == null ? null : new TableFile(table, design, requiresEveryOperation);
         Function<Question, ExplorationResult> searcher = question -> {
             if (remote == null) {
                 return explorer.explore(question, context.stop(), context.progress(), throughput);
@@ -138,13 +143,14 @@ public record ExhaustiveCheck(
         }
         notes.addAll(tableNotes);
         Counterexample cex = counterexample(lastRow, wanted);
+        String cexFileName = cex == null ? null : cex.id() + Counterexamples.EXTENSION;
         ExploreReport report = new ExploreReport(
                 subject() + ", " + engine,
                 notes,
-                strict,
+                requiresEveryOperation,
                 rows,
                 cex,
-                cex == null ? null : cex.id() + Counterexamples.EXTENSION,
+                cexFileName,
                 notSearched,
                 design.untested());
         RunResult result = new RunResult(
@@ -236,14 +242,14 @@ public record ExhaustiveCheck(
         String sizes = (processes == 1 ? "1 process" : processes + " processes") + ", "
                 + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
                 + Phrases.count(largest(searched, Bounds::slots), "swap slot");
-        return what + ", " + where + ", with up to " + sizes + goalsReached(rows);
+        return what + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
     }
 
     /**
      * Names the special situations that widened presets have reached. Such a preset is a larger variant of another,
      * made to reach one situation, and its sizes alone do not show that.
      */
-    private static String goalsReached(List<ExplorationResult> rows) {
+    private static String describeSituationsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
         for (ExplorationResult row : rows) {
             Widening widening = row.question().preset().widening();
@@ -280,7 +286,7 @@ public record ExhaustiveCheck(
         Searched searched = search(
                 questions,
                 new Explorer(options),
-                null,
+                /* remote= */ null,
                 Phrases.count(options.workers(), "thread"),
                 /* verbose= */ false,
                 writer,
@@ -304,6 +310,7 @@ public record ExhaustiveCheck(
                 .toList();
     }
 
+    /** The presets that the user has named, or else the default ones. */
     private List<Preset> selectedPresets() {
         if (presets.isEmpty()) {
             return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
@@ -324,27 +331,35 @@ public record ExhaustiveCheck(
                     .comparing(compare)
                     .within(depth)
                     .upTo(maxStates);
-            // A search for a seeded bug normally ignores other failures. But a bug that is recorded as a wrong result
-            // first shows as a differing state, and the search does not go past such a state. So there, any will do.
-            if (wanted == null || wanted.compare() == Compare.RESULTS) {
-                questions.add(question);
-            } else {
-                questions.add(question.onlyMatching(wanted::shownBy));
-            }
+            SeededBug bug = onlyBugToReport();
+            questions.add(bug == null ? question : question.onlyMatching(bug::shownBy));
         }
         if (!specOnly) {
+            // The search must be able to save and restore the design's state.
             Explorer.checkSaves(design, questions.get(0).preset());
         }
-        if (depth == Question.ANY && maxStates == Long.MAX_VALUE) {
+        boolean isUnlimited = depth == Question.ANY && maxStates == Long.MAX_VALUE;
+        if (isUnlimited) {
             design.checkFinite();
         }
         return questions;
     }
 
+    /**
+     * The seeded bug whose failure alone ends the search, or null if any failure does.
+     *
+     * <p>A search for a seeded bug normally ignores other failures. The exception is a bug that is recorded as a wrong
+     * result of a step. Such a bug first shows as a differing state, and the search does not go past such a state.
+     */
+    private @Nullable SeededBug onlyBugToReport() {
+        return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
+    }
+
     /** A serializable description of the search, for cluster workers. */
     private PairModelSource modelSource(Question question, Remote remote) {
         DesignName name = wanted == null ? remote.design() : new DesignName(wanted.id(), "", List.of());
-        String bugId = wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted.id();
+        SeededBug bug = onlyBugToReport();
+        String bugId = bug == null ? null : bug.id();
         return new PairModelSource(
                 question.preset().name(),
                 specOnly ? null : name,
@@ -355,15 +370,18 @@ public record ExhaustiveCheck(
                 bugId);
     }
 
+    /** Whether symmetry reduction was requested, and the design is known not to depend on the numbering. */
     private boolean usesSymmetry() {
         return symmetry && (specOnly || design.savesTagsBySlot() || design.declaresSymmetry());
     }
 
+    /** What is searched, for the report's heading. */
     private String subject() {
         String subject = "design " + design.name() + (wanted == null ? "" : " with bug " + wanted.id());
         return (specOnly ? "the specification alone" : subject) + ", symmetry " + (usesSymmetry() ? "on" : "off");
     }
 
+    /** The notes of the full report. */
     private List<String> notes(List<Question> questions, List<ExplorationResult> rows, boolean failed) {
         List<String> notes = new ArrayList<>(symmetryNotes(questions));
         notes.addAll(DesignPresets.notes(selectedPresets(), design));

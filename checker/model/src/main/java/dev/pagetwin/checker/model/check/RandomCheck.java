@@ -52,7 +52,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The command {@code check} for a design that runs in this process. Its stages are:
+ * The command {@code check} for a design, a scheme for managing memory tags, that runs in this process. A <i>seeded
+ * bug</i> is one that we have planted in the reference implementation, to see that the checker finds it. The stages
+ * are:
  *
  * <ol>
  *   <li>Replay the counterexample files.
@@ -73,21 +75,24 @@ public final class RandomCheck {
     private static final int PERCENT_BEFORE_CORE = 95;
 
     /** The user's design, or null for the self-test. */
-    private final @Nullable Design given;
+    private final @Nullable Design userDesign;
 
-    /** The design under test: {@link #given}, or else the reference implementation. */
+    /** The design under test: {@link #userDesign}, or else the reference implementation. */
     private final Design design;
 
+    /** What is compared after each step. */
     private final Compare compare;
     private final Settings settings;
     private final RunContext context;
 
+    /** The results of the stages so far, which decide the verdict. */
     private final List<TestResult> tests = new ArrayList<>();
     private final long startNanos = System.nanoTime();
 
     /** Selects the failures that the search continues past. */
     private final Predicate<RandomSearch.Found> isKnown;
 
+    /** See {@link #reviewNotes()}. Set while the report is built. */
     private List<String> reviewNotes = List.of();
 
     /** See {@link #leaveRoomFor}. */
@@ -108,9 +113,9 @@ public final class RandomCheck {
         public static final Settings DEFAULT = new Settings(List.of(), null, /* verbose= */ false, null);
     }
 
-    RandomCheck(@Nullable Design given, Compare compare, Settings settings, RunContext context) {
+    RandomCheck(@Nullable Design userDesign, Compare compare, Settings settings, RunContext context) {
         this(
-                given,
+                userDesign,
                 compare,
                 settings,
                 context,
@@ -119,15 +124,15 @@ public final class RandomCheck {
 
     /** @param isKnown selects the failures that the search continues past */
     public RandomCheck(
-            @Nullable Design given,
+            @Nullable Design userDesign,
             Compare compare,
             Settings settings,
             RunContext context,
             Predicate<RandomSearch.Found> isKnown) {
         this.isKnown = isKnown;
-        this.given = given;
+        this.userDesign = userDesign;
         this.compare = compare;
-        this.design = given == null ? Designs.reference() : given;
+        this.design = userDesign == null ? Designs.reference() : userDesign;
         this.settings = settings;
         this.context = context;
     }
@@ -155,7 +160,7 @@ public final class RandomCheck {
             }
             // Which of several threads gets stuck first is a matter of chance. Run again on one, so that the report is
             // the same each time.
-            return new RandomCheck(given, compare, settings, context.withThreads(1), isKnown).run();
+            return new RandomCheck(userDesign, compare, settings, context.withThreads(1), isKnown).run();
         }
     }
 
@@ -168,13 +173,14 @@ public final class RandomCheck {
 
         // Stage 2: the random search.
         RandomSearch search = new RandomSearch(schedule, workers());
-        boolean isFullSelfTest = given == null && settings.presets().isEmpty();
+        boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
         BudgetedSearch budgeted =
-                new BudgetedSearch(schedule, search, /* testsGivenDesign= */ given != null, isKnown, searchContext);
+                new BudgetedSearch(schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure failure = null;
         if (found != null) {
+            // If the shrunk counterexample is still long, this searches again for a shorter one.
             failure = shrink(
                     design,
                     compare,
@@ -186,7 +192,7 @@ public final class RandomCheck {
         SuiteCheck suite = null;
         if (isFullSelfTest && found == null) {
             suite = SuiteCheck.run(budgeted, threads(), stageContext(PERCENT_BEFORE_SUITE, PERCENT_BEFORE_CORE));
-            failure = shrink(suite);
+            failure = shrinkSuiteFailure(suite);
         }
         CoreReport core = isFullSelfTest && failure == null ? checkCore(budgeted) : CoreReport.NONE;
 
@@ -204,7 +210,7 @@ public final class RandomCheck {
                 design.name(),
                 context.seed(),
                 budgeted.limit(),
-                given == null ? files : withBugRuns(files, schedule, search),
+                userDesign == null ? files : withBugRuns(files, schedule, search),
                 schedule.describeStressRuns(search.runs()),
                 schedule.describeExhausted(search.runs()),
                 suite == null ? null : suite.summary(),
@@ -225,7 +231,8 @@ public final class RandomCheck {
         if (context.stop().requested()) {
             return CoreReport.NONE;
         }
-        if (search.shareOfDefault() < 1) {
+        boolean isBelowDefaultBudget = search.shareOfDefault() < 1;
+        if (isBelowDefaultBudget) {
             return new CoreReport("not searched, since the budget is below the default", List.of());
         }
         return CoreCheck.run(threads(), stageContext(PERCENT_BEFORE_CORE, 100));
@@ -254,7 +261,7 @@ public final class RandomCheck {
         }
         Set<String> inapplicable = new TreeSet<>(DesignPresets.skipReasons(selectedPresets, design));
         // Without a design, only the files for a kernel are skipped, and the scope says that no kernel was tested.
-        if (given != null) {
+        if (userDesign != null) {
             inapplicable.addAll(report.replayed().skips().keySet());
         }
         scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
@@ -263,9 +270,11 @@ public final class RandomCheck {
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
-        return scope.linesAbove(report.conclusion(), 1 + linesOfCaller.getAsInt(), "--verbose");
+        int otherLines = 1 + linesOfCaller.getAsInt();
+        return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
     }
 
+    /** Adds the report's own results to {@link #tests}, and packs them with the summary, the JSON and the HTML page. */
     private RunResult result(CheckReport report, List<String> summary, Throughput throughput) {
         CheckReport.Failure failure = report.divergence();
         tests.addAll(DesignCoverage.withRemedy(report.tests(), design));
@@ -282,12 +291,12 @@ public final class RandomCheck {
     /** Replays the user's files. Without a design, the committed ones must reproduce their seeded bugs. */
     private Replays replayFiles() {
         Path directory = settings.counterexamples();
-        if (directory == null && given == null) {
+        if (directory == null && userDesign == null) {
             directory = Counterexamples.directory();
         }
         Replays replays = Replays.of(
                 directory == null ? List.of() : CexFiles.below(directory),
-                given,
+                userDesign,
                 compare,
                 stageContext(0, PERCENT_AFTER_FILES));
         if (!replays.unreadable().isEmpty()) {
@@ -302,7 +311,9 @@ public final class RandomCheck {
      * search begins by replaying those on the design.
      */
     private Replayed withBugRuns(Replayed files, RunSchedule schedule, RandomSearch search) {
+        // The replays come first in the schedule, and a short search may not get through all of them.
         int replayed = (int) Math.min(search.runs(), schedule.replays());
+        int passed = replayed - search.failedReplays();
 
         Map<String, Integer> skips = new LinkedHashMap<>(files.skips());
         for (SeededBugRun bugRun : SeededBugRun.committed()) {
@@ -313,13 +324,14 @@ public final class RandomCheck {
         }
         return new Replayed(
                 files.files() + replayed,
-                files.held() + replayed - search.failedReplays(),
+                files.held() + passed,
                 files.findings(),
                 files.bugs(),
                 /* onTarget= */ true,
                 skips);
     }
 
+    /** The workers that run the random tests: those of the cluster if there is one, and else threads. */
     private BatchWorkers workers() {
         Remote remote = settings.remote();
         if (remote != null) {
@@ -334,7 +346,7 @@ public final class RandomCheck {
     }
 
     /** Shrinks the suite's failure, on the reference if that fails too. Returns null if the suite has passed. */
-    private CheckReport.@Nullable Failure shrink(SuiteCheck suite) {
+    private CheckReport.@Nullable Failure shrinkSuiteFailure(SuiteCheck suite) {
         PlannedRun planned = suite.failed();
         RandomSearch.Found found = suite.found();
         if (planned == null || found == null) {
@@ -358,7 +370,7 @@ public final class RandomCheck {
     private CheckReport.Failure shrink(
             Design failing, Compare comparison, RandomSearch.Found found, Function<Hunt, Counterexample> shrinking) {
         context.progress()
-                .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), 0, 0);
+                .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), /* steps= */ 0, /* max= */ 0);
         try {
             Counterexample cex = shrinking.apply(new Hunt(context.seed(), context.stop()));
             String signature = Failures.signature(found.divergence());
@@ -391,12 +403,13 @@ public final class RandomCheck {
         return notes;
     }
 
+    /** A note if the design is correct, but has made other choices than the reference implementation. */
     private static List<String> otherChoices(Coverage coverage) {
         List<String> differing = coverage.differing();
         return differing.isEmpty() ? List.of() : List.of(DesignCoverage.otherChoices(Phrases.first(3, differing)));
     }
 
-    /** The broken rules that only ask for review. Ask after the run. */
+    /** Notes on the broken rules that fail no step, but that a human should review. Empty until {@link #run} ends. */
     public List<String> reviewNotes() {
         return reviewNotes;
     }

@@ -36,6 +36,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The implementation's side of a {@link Twin}: wraps a model kernel, runs steps on it, and reads its state in the
  * specification's types. This class only observes. The {@link StepChecker} decides what passes.
  *
+ * <p>The <i>design</i> is the part of the kernel that manages memory tags, and may be a user's code. The
+ * <i>monitors</i> are the specification's rules about a step's hardware events, such as PTE writes and TLB flushes.
+ *
  * <p>Many methods take the specification's state as {@code spec}. They need it for two reasons: the kernel does not
  * know which values user space expects to read, so that record is copied from {@code spec}; and {@link Abstraction}
  * tolerates a few invisible differences from it.
@@ -43,16 +46,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Implementation {
     private final Kernel kernel;
     private final Bounds bounds;
+
+    /** Translates the kernel's state into the specification's types. */
     private final Abstraction abstraction;
 
     /** The reference counts that the kernel should have in {@link #countedState}. */
     private final ReferenceCounts expectedCounts;
 
+    /** The invariants, conditions and locks that the design's author has added; empty if there are none. */
     private final OwnProperties ownProperties;
 
     /** Records the hardware events of the running step. */
     private final EventLog log;
 
+    /** Runs the steps that are a whole system call over many pages. */
     private final BulkCalls bulkCalls;
 
     /** The decoded hardware events of the last step. */
@@ -61,7 +68,7 @@ public final class Implementation {
     /** The state for which {@link #expectedCounts} was last computed. */
     private @Nullable Machine countedState;
 
-    /** Created on first use. */
+    /** The check behind {@link #stall}. Created on first use. */
     private @Nullable LivenessCheck<Snapshot> liveness;
 
     /** See {@link #raceOverlapped}. */
@@ -99,6 +106,8 @@ public final class Implementation {
     /**
      * Runs a step, and returns its {@code ResultCode}. Cheaper than {@link #run}, because the hardware events are not
      * decoded. If the design has locks of its own, their use is watched.
+     *
+     * @param binding calls the kernel's method for this kind of operation
      */
     long call(Binding binding, Op op) {
         StepGuard locks = ownProperties.locks();
@@ -128,8 +137,9 @@ public final class Implementation {
      * turn off the kernel's fast loops, which the call is meant to test, and the monitors only judge single steps.
      */
     private long callBulk(Bulk call) {
-        // Dynamic tag storage has no fast loops, and its dirty cache lines follow from the events.
-        kernel.setListener(bounds.regions().isEmpty() ? null : log);
+        // The exception is dynamic tag storage. It has no fast loops, and its dirty cache lines follow from the events.
+        boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
+        kernel.setListener(hasDynamicTagStorage ? log : null);
         try {
             return bulkCalls.run(call);
         } finally {
@@ -145,8 +155,8 @@ public final class Implementation {
     }
 
     /**
-     * Sets the listener for {@link #run}. The trials of the exhaustive search and of the progress check do not reach
-     * it.
+     * Sets the listener that {@link #run} tells when a step begins and ends. The exhaustive search and {@link #stall}
+     * try their steps without {@code run}.
      */
     public void setStepListener(StepListener listener) {
         log.stepListener = listener;
@@ -287,7 +297,10 @@ public final class Implementation {
         return ownProperties;
     }
 
-    /** The number of PTEs that a fast loop has processed since boot. */
+    /**
+     * The number of PTEs that a fast loop, the kernel's shortcut for a whole range in a bulk call, has processed since
+     * boot.
+     */
     public long batchedPtes(FastLoop loop) {
         return kernel.bulk().batchedPtes(loop);
     }

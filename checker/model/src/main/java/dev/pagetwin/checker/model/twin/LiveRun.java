@@ -21,8 +21,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A run in progress. The caller (a random test, a script or a replay) chooses steps and passes them to {@link #take},
- * which runs them on a {@link Twin}. At the end the caller lets {@code Cleanup} read everything back and free it. A run
- * is over at its first failure or at its step limit, and then ignores further steps.
+ * which runs them on a {@link Twin}: the specification and an implementation in lockstep. At the end the caller lets
+ * {@code Cleanup} read everything back and free it. A run is over at its first failure or at its step limit, and then
+ * ignores further steps.
  *
  * <p>This class also decides how thoroughly each step is checked:
  *
@@ -40,6 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class LiveRun {
     private final Twin twin;
+
+    /** The steps so far. This is a live view of the twin's list, so it grows with each step. */
     private final List<Op> ops;
 
     /** The steps and the probes, in their order. A failure may need the probes to repeat. */
@@ -48,13 +51,19 @@ public final class LiveRun {
     /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
 
+    /** Whether the implementation has not rejected a {@link #probe} as the specification does. */
     private boolean probeFailed;
 
     /** Accepts the operations that the user allows. */
     private Predicate<Op> restriction = op -> true;
 
+    /** Whether {@link #restriction} has ruled out a step. */
     private boolean wasRestricted;
+
+    /** The number of steps at which the run is over. */
     private long maxSteps = Long.MAX_VALUE;
+
+    /** Is told of each step that passes. */
     private Consumer<Op> afterEachStep = op -> {};
 
     /** See {@link #withRaces}. */
@@ -63,6 +72,7 @@ public final class LiveRun {
     /** Supplies an extra step to take before the caller's, or null; see {@link #inserting}. */
     private Supplier<@Nullable Op> extraStep = () -> null;
 
+    /** Whether the state invariants are skipped while both sides are in exactly the same state. */
     private boolean takesShortcuts;
 
     /** Accepts the numbers of the steps after which the whole states are compared. */
@@ -163,6 +173,7 @@ public final class LiveRun {
         return comparingAt(number -> ModelSize.comparesInReplay(bounds, number, length));
     }
 
+    /** Compares the whole states only after the steps with these numbers, counted from 1. */
     LiveRun comparingAt(IntPredicate stepNumbers) {
         comparesAtStep = stepNumbers;
         return this;
@@ -190,6 +201,7 @@ public final class LiveRun {
 
     /** Runs one step with the checks that the settings ask for. Returns the same as {@link #take}. */
     private boolean step(Op op) {
+        // Tell the watchdog how to report this run if the step never returns.
         Watchdog.follow(this::reportHang);
         opsAndProbes.add(op);
         skippedComparison = !comparesAtStep.test(ops.size() + 1);
@@ -263,7 +275,7 @@ public final class LiveRun {
         return twin;
     }
 
-    /** Whether a {@code LockRace} can matter to the design. */
+    /** Whether the design uses a trylock, so that it matters if another CPU holds the lock ({@code LockRace}). */
     public boolean triesLocks() {
         Design design = twin.design();
         return design != null && design.triesLocks();
@@ -330,6 +342,8 @@ public final class LiveRun {
                 return replay;
             }
         }
+        // The failure has not repeated. A user's design gives its own exception for that. For a built-in design it is
+        // our bug, which is reported with the steps as they ran.
         RuntimeException notRepeated = design.notRepeated();
         if (!(notRepeated instanceof NotRepeated)) {
             throw notRepeated;

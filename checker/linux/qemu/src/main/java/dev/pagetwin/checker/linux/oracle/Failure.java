@@ -16,7 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
  * patch under test.
  *
- * @param subject the function that crashed, the leak counter that leaked, or the gist of another report; else empty
+ * @param subject the function that crashed, the leak counter (such as the objects of a slab cache) that has drifted, or
+ *     the gist of another report; else empty
  * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
@@ -96,7 +97,7 @@ public record Failure(
         WRONG_RESULT(Source.OBSERVATION, "wrong result"),
         WRONG_VMLCK(Source.OBSERVATION, "wrong VmLck"),
         PROCESS_DIED(Source.OBSERVATION, "process died"),
-        /** The failures of {@link PagingRules}. */
+        // The next three are the failures of PagingRules, on which pages the kernel keeps in memory.
         STAYS_MAPPED(Source.OBSERVATION, "mapped page not reclaimed"),
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
@@ -105,12 +106,14 @@ public record Failure(
          * that the patch changes none.
          */
         CHANGE(Source.BASE, "changed"),
-        /** See {@link Regression}. */
+        /** The patched kernel does worse than the base; see {@link Regression}. */
         REGRESSION(Source.BASE, ""),
         WRONG_PTE(Source.PAGE_TABLES, "wrong PTE"),
         /** A counter that drifts up or down. The subject is the name of its leak counter. */
         LEAK(Source.LEAK, "leaked"),
-        /** A wrong result of a call that tests one {@link Promise}, whose name is the subject. */
+        /**
+         * A wrong result of a call that tests one {@link Promise} of the kernel to user space, named by the subject.
+         */
         BROKEN_PROMISE(Source.OBSERVATION, "broken promise"),
         /** A broken invariant of the specification, whose name is the subject. */
         INVARIANT(Source.INVARIANTS, ""),
@@ -126,6 +129,8 @@ public record Failure(
         REPORT(Source.CRASH, "");
 
         private final Source source;
+        
+        /** The words with which a title of this kind begins; empty if the title is the subject alone. */
         private final String text;
 
         Kind(Source source, String text) {
@@ -133,30 +138,39 @@ public record Failure(
             this.text = text;
         }
 
+        /** Whether a title of this kind can name a subject. That of a wrong value or PTE has none. */
         private boolean hasSubject() {
-            return this == BROKEN_PROMISE || source != Source.OBSERVATION && source != Source.PAGE_TABLES;
+            return this == BROKEN_PROMISE || (source != Source.OBSERVATION && source != Source.PAGE_TABLES);
         }
 
         /** The text before the subject in a title. */
         private String prefix() {
-            return text.isEmpty() ? "" : text + (source == Source.CRASH ? " in " : " ");
+            if (text.isEmpty()) {
+                return "";
+            }
+            return text + (source == Source.CRASH ? " in " : " ");
         }
     }
 
     /** A failure that has no subject. */
     public static Failure of(Kind kind, int call, String message) {
-        return new Failure(kind, "", call, message, "", null, 0);
+        return new Failure(kind, /* subject= */ "", call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
     }
 
     /** A state that breaks the invariant with this name. */
     static Failure ofInvariant(String name, int call, String message) {
-        return new Failure(Kind.INVARIANT, name, call, message, "", null, 0, List.of(), name, null);
+        return withRule(Kind.INVARIANT, /* subject= */ name, call, message, /* detail= */ "", /* rule= */ name);
     }
 
     /** A store in a kernel function that breaks a rule for page tables and TLBs. */
     static Failure ofBreach(String rule, String function, int call, String message, String detail) {
         String subject = rule + IN_FUNCTION + function;
-        return new Failure(Kind.BREACH, subject, call, message, detail, null, 0, List.of(), rule, null);
+        return withRule(Kind.BREACH, subject, call, message, detail, rule);
+    }
+
+    /** A failure that may name a broken rule, and has no wrong value, amount, stacks of races or counter file. */
+    private static Failure withRule(Kind kind, String subject, int call, String message, String detail, String rule) {
+        return new Failure(kind, subject, call, message, detail, null, 0, List.of(), rule, null);
     }
 
     /** The failure of a call that tests a promise. */
@@ -184,13 +198,13 @@ public record Failure(
                 Stream.of(Kind.values()).filter(kind -> kind.source == source).toList();
         for (Kind kind : kinds) {
             if (title.equals(kind.text)) {
-                return of(kind, 0, "");
+                return of(kind, /* call= */ 0, /* message= */ "");
             }
             if (title.startsWith(kind.prefix()) && kind.hasSubject()) {
                 String subject = title.substring(kind.prefix().length());
                 boolean namesRule = kind == Kind.BREACH || kind == Kind.INVARIANT;
                 String rule = namesRule ? subject.split(IN_FUNCTION, 2)[0] : "";
-                return new Failure(kind, subject, 0, "", "", null, 0, List.of(), rule, null);
+                return withRule(kind, subject, /* call= */ 0, /* message= */ "", /* detail= */ "", rule);
             }
         }
         throw new IllegalArgumentException("found " + title + ", expected "
@@ -234,10 +248,13 @@ public record Failure(
      * kernels.
      */
     public boolean isRelativeToBase() {
-        return kind == Kind.REGRESSION || PagingRules.isBroken(this) && !crashed();
+        return kind == Kind.REGRESSION || (PagingRules.isBroken(this) && !crashed());
     }
 
-    /** Whether the kernel has reported something or broken a TLB rule, as this failure or after it. */
+    /**
+     * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, or broken a TLB rule.
+     * Also true for a wrong value that such a crash has followed, since {@link #detail} then holds the report.
+     */
     public boolean crashed() {
         return kind.source.inKernel() || !detail.isEmpty();
     }
@@ -319,8 +336,7 @@ public record Failure(
             // The title is the start of the kernel's own line.
             return message + (call > 0 ? ", at call " + call : "");
         }
-        return title()
-                + (call > 0 ? " at call " + call : "")
-                + (kind == Kind.REPORT && subject.startsWith(message) ? "" : ": " + message);
+        boolean titleContainsMessage = kind == Kind.REPORT && subject.startsWith(message);
+        return title() + (call > 0 ? " at call " + call : "") + (titleContainsMessage ? "" : ": " + message);
     }
 }

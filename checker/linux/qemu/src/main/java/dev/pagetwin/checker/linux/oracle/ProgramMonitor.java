@@ -32,9 +32,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>The leak check repeats it for as long as a leak counter grows.
- *   <li>If a TLB rule is broken, a second monitor repeats everything. Runs are deterministic, so it knows which events
- *       to keep the stacks of for the report.
+ *   <li>If a TLB rule is broken, which is called a <i>breach</i>, a second monitor repeats everything. Runs are
+ *       deterministic, so it knows which events to keep the stacks of for the report.
  * </ul>
+ *
+ * <p>A <i>leak counter</i> is a number that the kernel shows, such as the objects of a slab cache. Before it is read,
+ * the kernel <i>settles</i>: it finishes its deferred work.
  */
 public final class ProgramMonitor {
     /** The limit on the program's output and on the kernel's log, in characters. */
@@ -44,19 +47,23 @@ public final class ProgramMonitor {
     private static final Pattern POISONED_PAGES = Pattern.compile("HardwareCorrupted: +[1-9]");
 
     /**
-     * The microseconds between two consecutive start times. This is no multiple of a timer tick, so each start meets
-     * the ticks at another phase.
+     * A caller can vary a run by starting the program later: start number n waits n times this long. The interval is no
+     * multiple of a timer tick, so each start meets the ticks at another phase.
      */
     private static final int START_INTERVAL_MICROSECONDS = 412_300;
 
-    /** Follows a run. */
+    /** The wait status of a program that has not ended. */
+    private static final long NOT_ENDED = -1;
+
+    /** Is told the progress and the output of a run, and can interrupt it. */
     @FunctionalInterface
     public interface Watcher {
         /** Gets the instructions so far, and returns false to interrupt. */
         boolean goesOn(long instructions);
 
         /**
-         * Gets what the program has printed in a slice of its first run that has passed, one character for each byte.
+         * Gets what the program has printed in one slice, one character for each byte. Called only during the first
+         * run, and only while nothing has failed.
          */
         default void printed(String text) {}
     }
@@ -70,6 +77,7 @@ public final class ProgramMonitor {
     /** Checks the rules for page tables and TLBs. Null until the first MMU event, which tells the CPU's BBM level. */
     private MmuChecks.@Nullable Feed rules;
 
+    /** The CPU's level of FEAT_BBM, which says how far it relaxes Arm's break-before-make rule. */
     private int bbmLevel;
 
     /** The broken rules that are no failure, and only ask for review. */
@@ -81,10 +89,19 @@ public final class ProgramMonitor {
      */
     private final List<MmuEvent> breachEvents;
 
+    /** Where in the kernel each of the {@link #breachEvents} has happened, with its stack. */
     private final Map<MmuEvent, MmuTrace.Origin> origins = new IdentityHashMap<>();
+
+    /** What the program has printed in its current run. */
     private final StringBuilder output = new StringBuilder();
+
+    /** The kernel's console output in which no crash was found. */
     private final StringBuilder log = new StringBuilder();
+
+    /** The failures of all runs so far. */
     private final List<Failure> failures = new ArrayList<>();
+
+    /** The errors of the executor, our program in the guest that starts the user's. */
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
 
     /** The first broken rule for page tables and TLBs, or null. */
@@ -97,7 +114,9 @@ public final class ProgramMonitor {
     private String settlingConsole = "";
 
     /** The limit that has cut the run short; empty if none has. */
-    private String unfinished = "";
+    private String exceededLimit = "";
+
+    /** False once the leak check repeats the program. */
     private boolean isFirstRun = true;
 
     // The totals of all slices so far.
@@ -115,7 +134,7 @@ public final class ProgramMonitor {
     /**
      * Runs the program of a guest from the initial state, and adds to the runner's coverage.
      *
-     * @param start selects the start time, from 0
+     * @param start the number of the start time, from 0; see {@link #START_INTERVAL_MICROSECONDS}
      * @param leaks whether to repeat it for as long as a leak counter grows
      * @param budget the instructions that each repetition may take
      * @throws GuestException if QEMU fails, or the run is interrupted
@@ -127,29 +146,44 @@ public final class ProgramMonitor {
         if (breach == null) {
             return execution;
         }
-        // A second monitor repeats the run to collect the stacks of these events. Its watcher gets no output again.
-        List<MmuEvent> breachEvents = new ArrayList<>(List.of(breach.store()));
+        // A second monitor repeats the run to collect the stacks for the report. Its watcher gets no output again.
+        return new ProgramMonitor(runner, budget, watcher::goesOn, eventsOf(breach)).execute(start, leaks);
+    }
+
+    /** The events that the report of a breach shows: the store to the page table, and up to two related ones. */
+    private static List<MmuEvent> eventsOf(Breach breach) {
+        List<MmuEvent> events = new ArrayList<>(List.of(breach.store()));
         MmuEvent flush = breach.flush();
         if (flush != null) {
-            breachEvents.add(flush);
+            events.add(flush);
         }
         MmuEvent other = breach.other();
         if (other != null) {
-            breachEvents.add(other);
+            events.add(other);
         }
-        return new ProgramMonitor(runner, budget, watcher::goesOn, breachEvents).execute(start, leaks);
+        return events;
     }
 
     /** Runs the program, and then checks for leaks if asked to. */
     private Execution execute(int start, boolean checksLeaks) {
         runner.vm().reset();
-        Usage initial = checksLeaks ? readCounters("") : Usage.NONE;
+        Usage initial = checksLeaks ? readCounters(/* recentOutput= */ "") : Usage.NONE;
+        // Reading the counters has changed the guest, so go back to the initial state.
         runner.vm().reset();
         long waitStatus = runOnce(start * START_INTERVAL_MICROSECONDS);
         // The leak check repeats the program, and the report is about the first run.
         isFirstRun = false;
         String firstOutput = output.toString();
         String firstLog = log.toString();
+        String checked = describeChecks();
+        if (checksLeaks && passes()) {
+            checked += "; " + findLeaks(initial);
+        }
+        return new Execution(firstOutput, firstLog, waitStatus, failures, exceededLimit, checked, forReview);
+    }
+
+    /** Says for the report how much was checked so far, and lists the executor's errors that the boot did not have. */
+    private String describeChecks() {
         String checked = String.format(
                 Locale.ROOT, "%,d instructions, %,d MMU events, %,d states", instructions, eventCount, stateCount);
         if (rules != null) {
@@ -158,10 +192,7 @@ public final class ProgramMonitor {
         for (ExecutorError error : ExecutorError.added(runner.vm().bootTrace().errors(), List.copyOf(errors))) {
             checked += "; " + error;
         }
-        if (checksLeaks && passes()) {
-            checked += "; " + findLeaks(initial);
-        }
-        return new Execution(firstOutput, firstLog, waitStatus, failures, unfinished, checked, forReview);
+        return checked;
     }
 
     /** Reads the leak counters, and records a crash while doing so. */
@@ -174,8 +205,9 @@ public final class ProgramMonitor {
         return reading.usage();
     }
 
+    /** Whether nothing has failed so far, and no limit was exceeded. */
     private boolean passes() {
-        return failures.isEmpty() && breach == null && unfinished.isEmpty();
+        return failures.isEmpty() && breach == null && exceededLimit.isEmpty();
     }
 
     /**
@@ -188,23 +220,23 @@ public final class ProgramMonitor {
         Trace.Completion end = judgeSlice(runner.vm().execute(delay), /* last= */ false);
         while (end == null && passes()) {
             if (instructions > limit) {
-                unfinished = String.format(Locale.ROOT, "%,d instructions", budget);
+                exceededLimit = String.format(Locale.ROOT, "%,d instructions", budget);
             } else if (output.length() > MAX_OUTPUT) {
-                unfinished = (MAX_OUTPUT >> 20) + " MB of output";
+                exceededLimit = (MAX_OUTPUT >> 20) + " MB of output";
             } else {
                 end = judgeSlice(runner.vm().proceed(), /* last= */ false);
             }
         }
         // The executor reports a negative result if the program has run out of time.
         if (end != null && end.seen().result() < 0) {
-            unfinished = Protocol.COMMAND_SECONDS + " seconds of guest time";
+            exceededLimit = Protocol.COMMAND_SECONDS + " seconds of guest time";
         }
         if (passes()) {
             Trace settling = runner.vm().settle();
             settlingConsole = settling.console();
             judgeSlice(settling, /* last= */ true);
         }
-        return end == null ? -1 : end.seen().result();
+        return end == null ? NOT_ENDED : end.seen().result();
     }
 
     /**
@@ -217,10 +249,11 @@ public final class ProgramMonitor {
         if (passes() && hasPoisonedPages()) {
             return "no leak check, since it poisons pages";
         }
+        // The counters that are still suspected, each with the least by which a run has moved it.
         Map<LeakCounter, Long> smallestDrift = usage.driftSince(initial);
         int runs = 1;
         while (runs <= Runner.LEAK_READINGS && !smallestDrift.isEmpty()) {
-            runOnce(0);
+            runOnce(/* delay= */ 0);
             runs++;
             Usage before = usage;
             usage = passes() ? readCounters(settlingConsole) : Usage.NONE;
@@ -269,6 +302,7 @@ public final class ProgramMonitor {
         if (!watcher.goesOn(instructions)) {
             throw new GuestException("interrupted");
         }
+        // The whole program counts as call 0.
         return slice.completion(0);
     }
 
@@ -283,7 +317,7 @@ public final class ProgramMonitor {
             return null;
         }
         Failure crash =
-                Crashes.find(slice, pendingConsole, 0, stack -> runner.symbols().stack(stack));
+                Crashes.find(slice, pendingConsole, /* call= */ 0, stack -> runner.symbols().stack(stack));
         if (crash == null && log.length() < MAX_OUTPUT) {
             log.append(pendingConsole);
         }
@@ -315,9 +349,11 @@ public final class ProgramMonitor {
         forReview = checks.forReview();
         Breach first = checks.firstFailure();
         breach = first;
-        return first == null || breachEvents.isEmpty() ? null : BreachReport.of(first, this::origin, runner.symbols());
+        boolean isFirstMonitor = breachEvents.isEmpty();
+        return first == null || isFirstMonitor ? null : BreachReport.of(first, this::origin, runner.symbols());
     }
 
+    /** Where an event of the breach has happened. The second monitor must have met the same events as the first. */
     private MmuTrace.Origin origin(MmuEvent event) {
         MmuTrace.Origin origin = origins.get(event);
         if (origin == null) {

@@ -28,6 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs programs on one kernel image in QEMU, and applies the oracles to each run. The search and triage reach a kernel
  * through this class. Not thread-safe.
  *
+ * <p>An <i>oracle</i> is a check that can find a failure: a crash, a value that the specification does not allow, a
+ * broken rule for page tables and TLBs (a <i>breach</i>), or a leak. A leak shows in the <i>leak counters</i>, such as
+ * the number of objects in a slab cache: they <i>drift</i>, or keep moving, while a program is repeated.
+ *
  * <p>A program is a <i>setup</i>, which chooses settings such as the swap device, and a list of calls. The <i>initial
  * state</i> is the guest right after its boot. The kernel <i>settles</i> when it finishes its deferred work. The main
  * methods are:
@@ -49,7 +53,7 @@ public final class Runner implements AutoCloseable {
      */
     public static final int LEAK_READINGS = 6;
 
-    /** The readings that suffice to pick a suspect, or while shrinking. */
+    /** The number of readings in a short leak check, which is enough to suspect a leak or to guide shrinking. */
     public static final int FEW_LEAK_READINGS = 2;
 
     /** The cost of reading the leak counters, in calls. */
@@ -67,22 +71,34 @@ public final class Runner implements AutoCloseable {
     /** The VMs that stay booted. Two let shrinking try another setup and come back without a boot. */
     private static final int MAX_VMS = 2;
 
+    /** The call number of a failure that belongs to no call. Calls are numbered from 1. */
+    private static final int NO_CALL = 0;
+
     /** The setup without any settings. */
     private static final Call DEFAULT_SETUP = Call.of(CallType.SETUP);
 
     private final Vm.Image image;
+
+    /** See {@link #coverage()}. */
     private final BitSet coverage = new BitSet();
+
+    /** See {@link #forReview()}. */
     private final Set<String> forReview = new TreeSet<>();
+
+    /** See {@link #errorsBetweenPrograms()}. */
     private final Set<ExecutorError> errorsBetweenPrograms = new LinkedHashSet<>();
 
     /** The booted VMs by their {@link #bootSettings}, with the least recently used first. */
     private final Map<Call, Vm> vms = new LinkedHashMap<>();
 
-    /** The leak counters after a setup alone. */
+    /** For each setup, the leak counters after that setup with no calls. {@link LeakDetector} fills this cache. */
     private final Map<Call, Usage> idleUsage = new HashMap<>();
 
-    /** The judgement of each paused trace. Hundreds of calls continue the same one. */
-    private final Map<Trace, CallJudge.Prefix> prefixes = new WeakHashMap<>();
+    /**
+     * Caches what the oracles have found in the trace of each paused program. The search tries hundreds of calls after
+     * the same pause, and only the new call has to be judged.
+     */
+    private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
 
     /**
      * The programs that had run when the current VM took its snapshot. A run after the same programs only restores it.
@@ -97,6 +113,8 @@ public final class Runner implements AutoCloseable {
 
     /** The kernel's symbols; null until they are first needed. */
     private @Nullable Symbols symbols;
+
+    /** See {@link #cost()}. */
     private long cost;
 
     /** The kernel crashed while it booted, or with no call made. */
@@ -158,7 +176,10 @@ public final class Runner implements AutoCloseable {
         return forReview;
     }
 
-    /** The executor's errors that no {@link Outcome} has: those of leak checks, and of boots with other settings. */
+    /**
+     * The errors of the executor, our program in the guest, that belong to no {@link Outcome}. They have occurred in
+     * leak checks, or in boots with other settings than the default.
+     */
     public Set<ExecutorError> errorsBetweenPrograms() {
         return errorsBetweenPrograms;
     }
@@ -207,7 +228,7 @@ public final class Runner implements AutoCloseable {
     public List<ExecutorError> bootErrors() {
         reset(DEFAULT_SETUP);
         CounterReader reader = new CounterReader(this);
-        Failure crash = reader.read("").crash();
+        Failure crash = reader.read(/* console= */ "").crash();
         if (crash != null) {
             throw new Crash(crash, vm().bootTrace().errors());
         }
@@ -226,7 +247,9 @@ public final class Runner implements AutoCloseable {
         }
         Vm vm = image.boot(settings);
         coverage.or(vm.bootTrace().coverage());
-        Failure failure = Crashes.find(vm.bootTrace(), 0, new Symbols("")::stack);
+        // The symbols are read from a running guest, so a crash at boot has to do without them.
+        Symbols noSymbols = new Symbols("");
+        Failure failure = Crashes.find(vm.bootTrace(), NO_CALL, noSymbols::stack);
         if (failure != null) {
             vm.close();
             throw new Crash(failure, vm.bootTrace().errors());
@@ -260,7 +283,7 @@ public final class Runner implements AutoCloseable {
     public Outcome next(Program program, boolean profile) {
         setup = program.setup();
         Trace trace = vm().run(program, profile);
-        // Only programs that hibernate ask for the large RAM.
+        // Only programs that hibernate ask for the large RAM, and their instructions are cheaper than usual.
         int speedup = setup.is(Arg.RAM, "large") ? COPY_SPEEDUP : 1;
         cost += cost(trace) / speedup;
         return judge(program, trace);
@@ -281,9 +304,11 @@ public final class Runner implements AutoCloseable {
             return cached;
         }
         reset(program.setup());
-        Outcome before = earlier == null ? null : next(earlier, /* profile= */ false);
-        if (before != null && (before.crashed() || crashOutsideCalls(vm().settle()) != null)) {
-            return before;
+        if (earlier != null) {
+            Outcome before = next(earlier, /* profile= */ false);
+            if (before.crashed() || crashOutsideCalls(vm().settle()) != null) {
+                return before;
+            }
         }
         Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.paused()) {
@@ -321,13 +346,15 @@ public final class Runner implements AutoCloseable {
      * Applies the oracles to a trace. If it has both a wrong value and a crash, decides which one is reported first.
      */
     private Outcome judge(Program program, Trace trace) {
-        Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), prefixes);
+        Outcome outcome = Outcome.judge(program, trace, vm().pageSize(), judgedPrefixes);
         Failure wrongValue = outcome.failure();
         boolean stopped = trace.end() == Trace.End.STALLED || trace.end() == Trace.End.PANICKED;
         boolean stoppedInCall = stopped
                 && wrongValue == null
                 && outcome.judged() < program.calls().size();
-        Failure crash = findCrashOrBreach(trace, stoppedInCall ? outcome.judged() + 1 : 0, outcome.monitoring());
+        // If the kernel has stopped in the middle of the program, blame the first call that has no result.
+        int crashingCall = stoppedInCall ? outcome.judged() + 1 : NO_CALL;
+        Failure crash = findCrashOrBreach(trace, crashingCall, outcome.monitoring());
         if (crash == null) {
             return outcome;
         }
@@ -343,8 +370,9 @@ public final class Runner implements AutoCloseable {
      */
     private static boolean isCloserToCause(Failure wrongValue, Failure crash, Trace trace) {
         boolean breachCameFirst =
-                crash.kind() == Failure.Kind.BREACH && 0 < crash.call() && crash.call() <= wrongValue.call();
-        return trace.completion(wrongValue.call()) != null && !breachCameFirst;
+                crash.kind() == Failure.Kind.BREACH && crash.call() > NO_CALL && crash.call() <= wrongValue.call();
+        boolean callHasReturned = trace.completion(wrongValue.call()) != null;
+        return callHasReturned && !breachCameFirst;
     }
 
     /**
@@ -422,7 +450,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public CacheGrowth growthAfter(LeakCounter counter, List<Program> programs, int runs) {
-        return new LeakDetector(this, idleUsage, programs).growthAfter(counter, runs);
+        return leakDetector(programs).growthAfter(counter, runs);
     }
 
     /**
@@ -508,11 +536,11 @@ public final class Runner implements AutoCloseable {
     /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */
     Reading readCounters(Call plainSetup) {
         cost += READING_COST;
-        Outcome undone = next(new Program(plainSetup, List.of()), /* profile= */ false);
-        if (undone.crashed()) {
-            return new Reading(Usage.NONE, undone.failure());
+        Outcome afterPlainSetup = next(new Program(plainSetup, List.of()), /* profile= */ false);
+        if (afterPlainSetup.crashed()) {
+            return new Reading(Usage.NONE, afterPlainSetup.failure());
         }
-        errorsBetweenPrograms.addAll(undone.trace().errors());
+        errorsBetweenPrograms.addAll(afterPlainSetup.trace().errors());
         Trace settling = vm().settle();
         Failure crash = crashOutsideCalls(settling);
         errorsBetweenPrograms.addAll(settling.errors());
@@ -529,10 +557,15 @@ public final class Runner implements AutoCloseable {
 
     /** Returns the crash or broken TLB rule in a trace that has no calls, such as that of settling; or null. */
     private @Nullable Failure crashOutsideCalls(Trace trace) {
-        return findCrashOrBreach(trace, 0, Monitoring.of(List.of(), trace));
+        return findCrashOrBreach(trace, NO_CALL, Monitoring.of(List.of(), trace));
     }
 
-    /** Adds a trace to the coverage. Returns its crash, or else its first broken TLB rule, or null. */
+    /**
+     * Returns the crash in a trace, or else its first broken TLB rule, or null. Also adds the trace to {@link
+     * #coverage()} and {@link #forReview()}.
+     *
+     * @param call the number of the call to blame for a crash, or {@link #NO_CALL}
+     */
     private @Nullable Failure findCrashOrBreach(Trace trace, int call, Monitoring monitoring) {
         trace.addCoverageTo(coverage);
         Failure crash = Crashes.find(trace, call, stack -> symbols().stack(stack));

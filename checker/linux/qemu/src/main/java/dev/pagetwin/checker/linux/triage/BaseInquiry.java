@@ -39,7 +39,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the bug on the base. {@link #judge} lists the questions that it asks.
  *
  * <p>A <i>sweep</i> runs one family of variants on the base, until one shows the bug or a budget is spent. Budgets are
- * in the unit of {@link Runner#cost()}.
+ * in the unit of {@link Runner#cost()}. A program's <i>timing</i> is the delay of each race and the <i>fail-nth</i> of
+ * each call, which says which of its allocations is made to fail. A <i>nearby program</i> differs by one edit, such as
+ * an added call. A failure's <i>source</i> is the oracle, or check, that has found it.
+ *
+ * <p>The judgement is {@link Known} if the base has the bug, {@link New} if the patch is to blame, and
+ * {@link Unconfirmed} if the runs prove neither.
  *
  * <p>The inquiry also decides whether a failure may be shown in public. If it could be a security bug, and resembles a
  * bug of the base, its program might work against released kernels. It is then kept private, unless it is
@@ -63,6 +68,7 @@ final class BaseInquiry {
      */
     private static final int MAX_CLEARED_CALLS = 24;
 
+    /** The failures in which a process reads wrong data or tags. */
     private static final Set<Failure.Kind> CORRUPTIONS = EnumSet.of(
             Failure.Kind.LOST_DATA, Failure.Kind.LOST_TAGS, Failure.Kind.WRONG_DATA, Failure.Kind.WRONG_TAGS);
 
@@ -72,16 +78,21 @@ final class BaseInquiry {
 
     /** The features of the patched kernel. */
     private final Capabilities kernel;
+
+    /** The bugs that the base is known to have. The inquiry adds those that it confirms. */
     private final BaseKnowledge known;
     private final Stop stop;
+
+    /** The failure of the patched kernel that is being judged, with its programs. */
     private final Finding finding;
 
     /** The finding without the calls after its failure. */
     private final Finding trimmed;
 
-    /** How often the leak counters are read in a run of a variant. */
+    /** How often the leak counters are read in a run of a variant; 0 if the failure needs no leak check. */
     private final int readings;
 
+    /** The log of the questions so far, with their answers. */
     private final List<Attempt.OnBase> attempts = new ArrayList<>();
 
     /** Whether another timing of the programs has shown a possible security bug of the base. */
@@ -103,14 +114,14 @@ final class BaseInquiry {
      * empty otherwise.
      */
     TriageResult judge() {
-        Judgement judgement = crashInLeakCheck()
-                .or(this::otherFailure)
-                .or(this::otherSlabCache)
-                .or(this::otherTiming)
-                .or(this::otherFrames)
-                .or(this::otherSettings)
-                .or(this::laterFailure)
-                .orElseGet(this::nearbyPrograms);
+        Judgement judgement = tryMoreRepetitions()
+                .or(this::lookForOtherFailure)
+                .or(this::lookInOtherSlabCaches)
+                .or(this::tryOtherTimings)
+                .or(this::tryOtherFrames)
+                .or(this::tryOtherSettings)
+                .or(this::tryLaterCalls)
+                .orElseGet(this::tryNearbyPrograms);
         return new TriageResult(judgement, List.<Attempt>copyOf(attempts));
     }
 
@@ -122,9 +133,10 @@ final class BaseInquiry {
      * A crash that is known of the base may come only while the leak check repeats the calls. So this gives the base
      * the full number of repetitions.
      */
-    private Optional<Judgement> crashInLeakCheck() {
+    private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
-        if (!known.covers(finding) || !failure.crashed() || failure.call() != 0 || readings == 0) {
+        boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && readings != 0;
+        if (!known.covers(finding) || !crashedInLeakCheck) {
             return Optional.empty();
         }
         Failure onBase = trimmed.runOn(base, Runner.LEAK_READINGS).failure();
@@ -141,13 +153,14 @@ final class BaseInquiry {
      * Whether the base fails on the same programs in another way. A crash there, or a failure of the same oracle that
      * comes no later, excuses the patch. A failure of another oracle makes the kernels incomparable.
      */
-    private Optional<Judgement> otherFailure() {
+    private Optional<Judgement> lookForOtherFailure() {
         Failure onBase = baseFailureExceptLeak(trimmed);
         if (onBase == null) {
             logAttempt(Question.OTHER_FAILURE, Answer.NOT_SHOWN);
             return Optional.empty();
         }
         if (known.lacksACall(base, finding)) {
+            // The base fails only because it does not have one of the calls, which excuses nothing.
             logAttempt(Question.OTHER_FAILURE, Answer.LACKS_A_CALL);
             return Optional.of(new New(finding));
         }
@@ -165,14 +178,14 @@ final class BaseInquiry {
      * The base may leak the same objects from another slab cache: a patch can rename a cache, add one, or resize an
      * object.
      */
-    private Optional<Judgement> otherSlabCache() {
+    private Optional<Judgement> lookInOtherSlabCaches() {
         if (!isSlabLeak(finding.failure())) {
             return Optional.empty();
         }
         List<Failure> withPatch = trimmed.runOn(tested, Runner.LEAK_READINGS).allFailures();
         for (Failure onBase : trimmed.runOn(base, Runner.LEAK_READINGS).allFailures()) {
-            boolean moved = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
-            if (moved && onBase.amount() >= finding.failure().amount()) {
+            boolean leaksOnlyOnBase = isSlabLeak(onBase) && withPatch.stream().noneMatch(onBase::sameAs);
+            if (leaksOnlyOnBase && onBase.amount() >= finding.failure().amount()) {
                 logAttempt(Question.OTHER_SLAB_CACHE, Answer.FAILS);
                 return confirmedOnBase(Rule.BASE_FAILS_TOO);
             }
@@ -189,13 +202,13 @@ final class BaseInquiry {
     }
 
     /** Whether the base has the failure with another delay or fail-nth. */
-    private Optional<Judgement> otherTiming() {
+    private Optional<Judgement> tryOtherTimings() {
         int budget = isWorthClearing() ? CLEARING_BUDGET : Timing.BUDGET;
         Finding retimed = sweep(Question.OTHER_TIMING, budget, Timing.variants(base, trimmed, budget), this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
-        if (leakingErrorPaths(tested, finding) > leakingErrorPaths(base, retimed)) {
+        if (countLeakingErrorPaths(tested, finding) > countLeakingErrorPaths(base, retimed)) {
             return unconfirmed(Reason.MORE_ERROR_PATHS);
         }
         return Optional.of(new Known(finding, Rule.OTHER_TIMING));
@@ -214,7 +227,7 @@ final class BaseInquiry {
      * Counts the values of fail-nth with which a kernel has the leak; 0 for any other failure. A patch that adds a
      * leaking error path must not be excused by one that the base has.
      */
-    private long leakingErrorPaths(Runner runner, Finding leak) {
+    private long countLeakingErrorPaths(Runner runner, Finding leak) {
         if (!isLeak()) {
             return 0;
         }
@@ -224,7 +237,7 @@ final class BaseInquiry {
     }
 
     /** Whether the base has the failure when the program starts later and gets other page frames. */
-    private Optional<Judgement> otherFrames() {
+    private Optional<Judgement> tryOtherFrames() {
         if (isLeak()) {
             // A disturbance adds a program, which could fill a cache. A few readings cannot tell that from a leak.
             return Optional.empty();
@@ -239,22 +252,28 @@ final class BaseInquiry {
      * Whether the base has the failure with other settings for swap or reclaim. Only asked for a bug that it is known
      * to have.
      */
-    private Optional<Judgement> otherSettings() {
+    private Optional<Judgement> tryOtherSettings() {
         if (!known.covers(finding)) {
             return Optional.empty();
         }
         Stream<Finding> variants = otherSetups().stream()
                 .map(setup -> new Program(setup, trimmed.program().calls()))
-                .filter(program -> kernel.lacks(program) == null && program.equals(program.defined()))
+                .filter(this::canRunUnchanged)
                 .map(trimmed::with);
         Finding other = sweep(
                 Question.OTHER_SETTINGS,
-                Integer.MAX_VALUE,
+                /* budget= */ Integer.MAX_VALUE,
                 variants,
                 variant -> variant.failsAlikeOn(base) && patchAddsNoLeak(variant));
         return other == null ? Optional.empty() : confirmedOnBase(Rule.OTHER_SETTINGS);
     }
 
+    /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
+    private boolean canRunUnchanged(Program program) {
+        return kernel.lacks(program) == null && program.equals(program.defined());
+    }
+
+    /** Variants of the program's setup, each with one setting for swap or reclaim changed. */
     private List<Call> otherSetups() {
         Call setup = trimmed.program().setup();
         List<Call> setups = new ArrayList<>();
@@ -268,11 +287,11 @@ final class BaseInquiry {
 
     /** For a leak, whether both kernels leak exactly the recorded amount in a variant. True for any other failure. */
     private boolean patchAddsNoLeak(Finding variant) {
-        return !isLeak() || showsAgain(base, variant) && showsAgain(tested, variant);
+        return !isLeak() || (showsAgain(base, variant) && showsAgain(tested, variant));
     }
 
     /** The base may show a known bug only in the calls after the failure. */
-    private Optional<Judgement> laterFailure() {
+    private Optional<Judgement> tryLaterCalls() {
         if (!known.covers(finding) || trimmed.equals(finding)) {
             return Optional.empty();
         }
@@ -285,31 +304,31 @@ final class BaseInquiry {
      * The last question, which always gives a judgement. A harmless patch can make a bug of the base easier to reach,
      * so that the base needs one call more, or another order. This tries such {@link NearbyPrograms} on the base.
      */
-    private Judgement nearbyPrograms() {
+    private Judgement tryNearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
-            return new New(finding, !timingHarmsBase);
+            return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }
-        Finding failingOnBase = boundedSweep(Question.NEARBY_PROGRAMS, nearbyBudget(), nearbyVariants(), variant -> hasBugOfBase(variant.program()));
+        Finding failingOnBase = boundedSweep(Question.NEARBY_PROGRAMS, nearbyBudget(), nearbyVariants(), variant -> baseHasBugIn(variant.program()));
         if (failingOnBase != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
         boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.affects(trimmed);
-        if (!ruledOut
-                && known.isConfirmed(finding)
-                && finding.failure().source().inKernel()) {
+        if (!ruledOut && known.isConfirmed(finding) && finding.failure().source().inKernel()) {
+            // The base has a crash with this title, and the sweep was too weak to show that this is another one.
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
         // If only the timing of the nearby programs is left to rule out, vary that too.
-        boolean retimes = Timing.affects(trimmed) && isWorthClearing() && isCleared();
-        if (retimes
-                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::hasBugOfBaseRetimed) != null) {
+        boolean onlyTimingIsLeft = Timing.affects(trimmed) && isWorthClearing() && isCleared();
+        if (onlyTimingIsLeft
+                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed) != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         return new New(finding, isCleared());
     }
 
+    /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
     private Stream<Finding> nearbyVariants() {
         return NearbyPrograms.of(trimmed.program(), known.exampleCalls(finding.failure()), kernel)
                 .map(trimmed::with);
@@ -338,7 +357,8 @@ final class BaseInquiry {
         if (!finding.failure().sensitive() || !known.resembles(finding)) {
             return true;
         }
-        return (!Timing.affects(trimmed) || allTimingsWereSwept()) && sweepFinished(Question.NEARBY_PROGRAMS);
+        boolean timingIsRuledOut = !Timing.affects(trimmed) || allTimingsWereSwept();
+        return timingIsRuledOut && sweepFinished(Question.NEARBY_PROGRAMS);
     }
 
     /** Whether the timing sweeps were complete. They vary only the last program, so there must be no earlier one. */
@@ -359,12 +379,13 @@ final class BaseInquiry {
      * Whether the base has the bug in a nearby program with a slightly shifted timing. A program that fails there with
      * the recorded timing does not count: the previous sweep has found that to be another bug.
      */
-    private boolean hasBugOfBaseRetimed(Finding nearby) {
-        return Timing.nearest(base, nearby).stream().anyMatch(retimed -> hasBugOfBase(retimed.program()))
+    private boolean baseHasBugWhenRetimed(Finding nearby) {
+        return Timing.nearest(base, nearby).stream().anyMatch(retimed -> baseHasBugIn(retimed.program()))
                 && !failsWith(base, nearby.program());
     }
 
-    private boolean hasBugOfBase(Program nearby) {
+    /** Whether the base shows the bug that is being judged in a nearby program. */
+    private boolean baseHasBugIn(Program nearby) {
         return isSameBugOnBase(nearby) || corruptsSamePageWithOwnCalls(nearby);
     }
 
@@ -382,7 +403,7 @@ final class BaseInquiry {
                 || nearby.calls().size() > trimmed.program().calls().size()) {
             return false;
         }
-        Outcome outcome = trimmed.with(nearby).runOn(base, 0);
+        Outcome outcome = trimmed.with(nearby).runOn(base, /* readings= */ 0);
         Failure onBase = outcome.failure();
         if (onBase == null || !outcome.program().equals(nearby) || !CORRUPTIONS.contains(onBase.kind())) {
             return false;
@@ -419,9 +440,9 @@ final class BaseInquiry {
                 neededOnlyWithPatch++;
             }
         }
-        return finding.failure().source().inKernel()
-                ? 2 * neededOnlyWithPatch < steps.size()
-                : neededOnlyWithPatch == 0;
+        boolean baseNeedsMostSteps = 2 * neededOnlyWithPatch < steps.size();
+        boolean baseNeedsAllSteps = neededOnlyWithPatch == 0;
+        return finding.failure().source().inKernel() ? baseNeedsMostSteps : baseNeedsAllSteps;
     }
 
     private static Program without(Program program, Step step) {
@@ -451,15 +472,18 @@ final class BaseInquiry {
         long limit = base.cost() + budget;
         Noise.Decision<Finding> decision =
                 Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
-        // The decision is "real" if no variant has shown the bug. A sweep that had no variants is not logged.
-        if (decision.isReal() && base.cost() >= limit) {
+        // Noise calls a difference between the kernels "real" if no variant has shown the bug on the base.
+        boolean foundNothing = decision.isReal();
+        // A sweep that had no variants is not logged.
+        if (foundNothing && base.cost() >= limit) {
             attempts.add(new Attempt.OnBase(question, decision.answered(), Answer.UNFINISHED));
-        } else if (decision.answered() > 0 || !decision.isReal()) {
+        } else if (decision.answered() > 0 || !foundNothing) {
             attempts.add(Attempt.OnBase.of(question, decision));
         }
         return decision.witness();
     }
 
+    /** Logs a question that was answered without a sweep, and so has tried no variants. */
     private void logAttempt(Question question, Answer answer) {
         attempts.add(new Attempt.OnBase(question, 0, answer));
     }

@@ -30,8 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides whether a patch is to blame for a failure. The <i>base</i> is the kernel without the patch, and the
- * <i>baseline</i> is a file that lists known bugs. A <i>raw</i> finding is one as the search has found it. The steps
- * are:
+ * <i>baseline</i> is a file that lists known bugs. A {@link Finding} is a failure with the programs that cause it, and
+ * a <i>raw</i> one is not shrunk yet. A program's <i>timing</i> is the delays of its races, and which allocations are
+ * made to fail. The steps are:
  *
  * <ol>
  *   <li>Repeat the failure from the initial state. If it does not repeat, it is unconfirmed, unless it is a known bug.
@@ -44,20 +45,34 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Without a base, the shrunk failure is only looked up in the baseline. A failure that is defined by a comparison
  * with the base goes to {@link Regressions} instead.
  *
+ * <p>The judge also notes whether the programs of a finding <i>harm the base</i>, that is, show a possible security bug
+ * there. They might then work against released kernels, and must stay private; see {@link #harmsBase}.
+ *
  * <p>Not thread-safe. The methods that run a kernel throw what {@link Runner} throws.
  */
 public final class Judge {
     /** A slab cache that still grows after this many runs of a program has a leak. */
     private static final int CACHE_FILLING_RUNS = 300;
 
-    private static final Predicate<Finding> ANY_PROGRAM = finding -> true;
-    private static final Predicate<Finding> NO_PROGRAM = finding -> false;
+    /** For {@link #shrink}: every smaller program that still fails is wanted. */
+    private static final Predicate<Finding> ALL_ARE_WANTED = finding -> true;
+
+    /** For {@link #shrink}: no program counts as a known bug, so shrinking gets its full budget. */
+    private static final Predicate<Finding> NONE_LOOKS_KNOWN = finding -> false;
 
     /** The patched kernel. */
     private final Runner tested;
+
+    /** The features of the patched kernel. */
     private final Capabilities kernel;
+
+    /** The kernel without the patch, or null. Methods copy it to a local {@code unpatched} for their null checks. */
     private final @Nullable Runner base;
+
+    /** The instructions of the patched kernel that come from the patch; empty if they are not known. */
     private final BitSet changedCode;
+
+    /** The bugs that the baseline lists, and those that the base has shown so far. */
     private final BaseKnowledge known;
     private final Stop stop;
 
@@ -76,6 +91,7 @@ public final class Judge {
      */
     private final Set<Failure.Identity> boundedCaches = new HashSet<>();
 
+    /** See {@link #watch}. */
     private Consumer<String> watcher = activity -> {};
 
     /**
@@ -141,7 +157,7 @@ public final class Judge {
             return false;
         }
         // After a call that the base does not have, any value can be wrong.
-        return onBase.crashed() || onBase.sensitive() && !known.lacksACall(unpatched, finding);
+        return onBase.crashed() || (onBase.sensitive() && !known.lacksACall(unpatched, finding));
     }
 
     /**
@@ -156,6 +172,7 @@ public final class Judge {
         if (unpatched == null) {
             return known.listsTitle(raw.failure()) ? new Known(raw, Rule.BASELINE) : null;
         }
+        // "Alone" leaves out the programs that ran before the failing one.
         return raw.alone().failsAlikeOn(unpatched) ? sameOnBase(raw) : null;
     }
 
@@ -236,7 +253,10 @@ public final class Judge {
     /** The failure in a new run, without the earlier programs if it needs none. Null if it does not repeat. */
     private @Nullable Finding repeated(Finding raw) {
         Finding alone = raw.alone().repeatedOn(tested);
-        return alone != null || raw.earlier().isEmpty() ? alone : raw.repeatedOn(tested);
+        if (alone != null || raw.earlier().isEmpty()) {
+            return alone;
+        }
+        return raw.repeatedOn(tested);
     }
 
     /** Judges a failure that repeats: against the base if there is one, and else against the baseline. */
@@ -260,13 +280,15 @@ public final class Judge {
             return CacheGrowth.UNKNOWN;
         }
         return LeakCounter.named(failure.subject(), kernel.pageSize())
+                // The drift of a "primary" counter is always reported, and never excused.
                 .filter(counter -> counter.slab() && !counter.primary())
                 .map(counter -> tested.growthAfter(counter, finding.programs(), CACHE_FILLING_RUNS))
                 .orElse(CacheGrowth.UNKNOWN);
     }
 
+    /** Judges a failure that repeats when there is no base: it is known if the baseline lists it, and else new. */
     private Judgement againstBaseline(Finding found, boolean shrink, List<Attempt> log) {
-        Finding shrunk = shrink ? shrink(found, ANY_PROGRAM, known::isListed, log) : found;
+        Finding shrunk = shrink ? shrink(found, ALL_ARE_WANTED, known::isListed, log) : found;
         return known.isListed(shrunk) ? new Known(shrunk, Rule.BASELINE) : new New(shrunk);
     }
 
@@ -283,7 +305,7 @@ public final class Judge {
         if (!shrink) {
             return inquire(unpatched, found, log);
         }
-        Finding shrunk = shrink(found, ANY_PROGRAM, NO_PROGRAM, log);
+        Finding shrunk = shrink(found, ALL_ARE_WANTED, NONE_LOOKS_KNOWN, log);
         if (failsAlikeAndLog(unpatched, shrunk, Question.SHRUNK_PROGRAM, log)) {
             if (shrunk.failure().source().inKernel() && !runsPatch(unpatched, shrunk)) {
                 // The crash needs none of the calls that run the patch. On the base, those calls merely hid it.
@@ -293,11 +315,12 @@ public final class Judge {
             // each candidate that fails on the base. That is slower.
             known.confirm(shrunk.signature());
             known.addExample(shrunk);
-            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), NO_PROGRAM, log);
+            shrunk = shrink(found, next -> !next.failsAlikeOn(unpatched), NONE_LOOKS_KNOWN, log);
         }
         return inquire(unpatched, shrunk, log);
     }
 
+    /** Whether the base has the same failure. Logs the result as the answer to {@code question}. */
     private static boolean failsAlikeAndLog(Runner unpatched, Finding finding, Question question, List<Attempt> log) {
         boolean fails = finding.failsAlikeOn(unpatched);
         log.add(new Attempt.OnBase(question, 0, fails ? Answer.FAILS : Answer.NOT_SHOWN));
@@ -338,6 +361,7 @@ public final class Judge {
         return result.judgement();
     }
 
+    /** Runs a {@link BaseInquiry}, and notes if it has found a timing that harms the base. */
     private TriageResult newInquiry(Runner unpatched, Finding finding) {
         BaseInquiry inquiry = new BaseInquiry(tested, unpatched, kernel, known, stop, finding);
         TriageResult result = inquiry.judge();
@@ -360,9 +384,11 @@ public final class Judge {
 
     /** Whether the programs, or the read of a leak counter that crashes after them, execute any of this code. */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
-        return runner.coverageOf(finding.programs()).intersects(code)
-                || finding.failure().counterFile() != null
-                        && finding.coverageOn(runner).intersects(code);
+        if (runner.coverageOf(finding.programs()).intersects(code)) {
+            return true;
+        }
+        boolean crashesInCounterRead = finding.failure().counterFile() != null;
+        return crashesInCounterRead && finding.coverageOn(runner).intersects(code);
     }
 
     /** Whether the baseline covers a failure. */

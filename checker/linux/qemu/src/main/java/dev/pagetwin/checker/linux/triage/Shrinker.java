@@ -37,7 +37,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * smaller.
  *
  * <p>A failure may need <i>earlier</i> programs, which run before the failing one in the same boot. Those are shrunk
- * too. A <i>step</i> is one call, or calls that race. Budgets are in the unit of {@link Runner#cost()}.
+ * too. A <i>step</i> is one call, or calls that race. An <i>injection</i> makes the n-th allocation of a call fail. A
+ * program's <i>setup</i> holds its settings, such as the swap device. A {@link Finding} is a failure with its programs,
+ * and a <i>candidate</i> is an edited finding. After an edit, {@link Program#defined} drops the calls that the
+ * specification no longer defines.
+ *
+ * <p>Budgets are in the unit of {@link Runner#cost()}.
  */
 public final class Shrinker {
     /** The budget for one failure. */
@@ -61,7 +66,12 @@ public final class Shrinker {
     /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
     private static final int MANY_STEPS = 24;
 
+    /** The arguments that say where or when a call acts. Resetting one gives another call, not a simpler one. */
+    private static final Set<Arg> WHERE_AND_WHEN = Set.of(Arg.DELAY, Arg.VA, Arg.TO, Arg.CHILD);
+
     private final Runner runner;
+
+    /** The features of the kernel. A candidate that needs another one is not run. */
     private final Capabilities kernel;
     private final Stop stop;
     /** Runs a candidate, and returns its failure or null. */
@@ -69,6 +79,8 @@ public final class Shrinker {
 
     /** Whether a finding looks like a known bug. */
     private final Predicate<Finding> looksKnown;
+
+    /** The runner's cost when shrinking began. */
     private final long costAtStart;
 
     /** The candidates that have run, each as its list of programs, so that none runs twice. */
@@ -161,6 +173,11 @@ public final class Shrinker {
         return start;
     }
 
+    /** Whether the failure belongs to one call. A leak, for example, does not. Calls are numbered from 1. */
+    private boolean failureNamesCall() {
+        return failure.call() > 0;
+    }
+
     private boolean isStall() {
         return failure.kind() == Failure.Kind.STALL;
     }
@@ -174,6 +191,7 @@ public final class Shrinker {
                 + program.calls().size();
     }
 
+    /** Tries an edit of the failing program, after the same earlier programs. Returns whether it was adopted. */
     private boolean attempt(Program edited) {
         return attempt(earlier, edited);
     }
@@ -183,6 +201,9 @@ public final class Shrinker {
         return !isOutOfBudget() && attemptIgnoringBudget(before, edited);
     }
 
+    /**
+     * Like {@link #attempt(List, Program)}, but also when the budget is spent. Skips a candidate that has run before.
+     */
     private boolean attemptIgnoringBudget(List<Program> before, Program edited) {
         Finding candidate = new Finding(before, edited.defined(), failure);
         boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
@@ -235,8 +256,8 @@ public final class Shrinker {
             return false;
         }
         for (int shift : RACE_SHIFTS) {
-            int delay =
-                    Math.max(0, Math.min(Arg.DELAY.max(), calls.get(lastRace).get(Arg.DELAY) + shift));
+            int shiftedDelay = calls.get(lastRace).get(Arg.DELAY) + shift;
+            int delay = Math.max(0, Math.min(Arg.DELAY.max(), shiftedDelay));
             Program shifted = candidate.program().with(lastRace, call -> call.with(Arg.DELAY, delay));
             if (adoptIfFailing(candidate.with(shifted))) {
                 return true;
@@ -273,6 +294,7 @@ public final class Shrinker {
         return isErrno || isFault ? OptionalLong.of(value.found()) : OptionalLong.empty();
     }
 
+    /** Tries the failing program with these steps in place of its own. Returns whether it was adopted. */
     private boolean attemptSteps(List<Step> steps) {
         return attempt(Program.of(program.setup(), steps));
     }
@@ -280,7 +302,7 @@ public final class Shrinker {
     /** Tries to do without the earlier programs: without all of them, and then without each. */
     private void dropEarlierPrograms() {
         // A failure that names no call, such as a leak, may come from any of the programs. Try each as the last one.
-        for (int i = 0; failure.call() == 0 && i < earlier.size(); i++) {
+        for (int i = 0; !failureNamesCall() && i < earlier.size(); i++) {
             attempt(earlier.subList(0, i), earlier.get(i));
         }
         if (earlier.isEmpty() || attempt(List.of(), program)) {
@@ -289,10 +311,7 @@ public final class Shrinker {
         for (int i = earlier.size() - 1; i >= 0; i--) {
             // The kernel may notice damage to a swap device only at the next swapoff. So try this program alone, with a
             // swapoff.
-            Program culprit = earlier.get(i);
-            List<Call> calls = new ArrayList<>(culprit.calls());
-            calls.add(culprit.setup().as(CallType.SWAPOFF));
-            if (failure.crashed() && attempt(List.of(), new Program(culprit.setup(), calls))) {
+            if (failure.crashed() && attempt(List.of(), withFinalSwapoff(earlier.get(i)))) {
                 return;
             }
             // Otherwise try to do without this program.
@@ -302,6 +321,14 @@ public final class Shrinker {
         }
     }
 
+    /** Returns a program that ends with a swapoff of the device that its setup has chosen. */
+    private static Program withFinalSwapoff(Program original) {
+        List<Call> calls = new ArrayList<>(original.calls());
+        calls.add(original.setup().as(CallType.SWAPOFF));
+        return new Program(original.setup(), calls);
+    }
+
+    /** Drops the needless steps of each earlier program. */
     private void shrinkEarlierPrograms() {
         for (int i = 0; i < earlier.size(); i++) {
             int index = i;
@@ -315,7 +342,7 @@ public final class Shrinker {
 
     /** Drops the calls after the failing one. */
     private void cutAfterFailure() {
-        if (failure.call() > 0) {
+        if (failureNamesCall()) {
             attempt(ProgramSlice.through(program, failure.call()));
         }
     }
@@ -326,13 +353,13 @@ public final class Shrinker {
      */
     private void cutAfterCause() {
         int passingSteps = 0;
-        while (failure.call() == 0 && program.steps().size() - passingSteps > 1) {
+        while (!failureNamesCall() && program.steps().size() - passingSteps > 1) {
             int middle = (passingSteps + program.steps().size()) / 2;
             if (!attemptSteps(program.steps().subList(0, middle))) {
                 passingSteps = middle;
             }
         }
-        if (failure.call() == 0 && !program.calls().isEmpty()) {
+        if (!failureNamesCall() && !program.calls().isEmpty()) {
             Call cause = program.calls().get(program.calls().size() - 1);
             attempt(ProgramSlice.of(program, cause.range()));
         }
@@ -343,7 +370,7 @@ public final class Shrinker {
      */
     private void dropOtherPages() {
         Violation.Mismatch mismatch = failure.mismatch();
-        if (failure.call() > 0) {
+        if (failureNamesCall()) {
             Range range = program.calls().get(failure.call() - 1).range();
             attempt(ProgramSlice.of(program, mismatch == null ? range : range.page(mismatch.page())));
         }
@@ -436,11 +463,14 @@ public final class Shrinker {
         if (dropped.type() == CallType.FORK) {
             return call.mm() == dropped.get(Arg.CHILD) ? call.with(Arg.MM, dropped.mm()) : call;
         }
-        return call.range().overlaps(dropped.destination())
-                ? call.with(Arg.VA, call.va() - dropped.get(Arg.TO) + dropped.va())
-                : call;
+        if (!call.range().overlaps(dropped.destination())) {
+            return call;
+        }
+        int distanceMoved = dropped.get(Arg.TO) - dropped.va();
+        return call.with(Arg.VA, call.va() - distanceMoved);
     }
 
+    /** Tries the edits that make calls simpler, without dropping any. */
     private void simplify() {
         // This comes first. Reclaim chooses its own pages, and many settings and mappings matter only for that choice.
         replaceReclaimByPageout();
@@ -456,11 +486,17 @@ public final class Shrinker {
         attempt(mapSetupAndCalls(call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call));
     }
 
+    /**
+     * Whether a call is a kind of reclaim, which the table of calls shows by naming plain reclaim as its simpler form.
+     */
     private static boolean isReclaim(Call call) {
         return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
     }
 
-    /** Resets one argument at a time, in all calls together. */
+    /**
+     * Resets one argument at a time, in all calls together. The number of pages is left to {@link #trimAddressSpace},
+     * and a delay goes only with its race or signal.
+     */
     private void resetArguments() {
         for (Arg arg : Arg.values()) {
             if (arg != Arg.PAGES && arg != Arg.DELAY && program.uses(arg)) {
@@ -476,19 +512,20 @@ public final class Shrinker {
     private void resetSettings() {
         List<Arg> settings =
                 CallType.SETUP.args().stream().filter(arg -> arg != Arg.PAGES).toList();
-        attemptWithout(settings);
-        settings.forEach(setting -> attemptWithout(List.of(setting)));
+        attemptWithDefaults(settings);
+        settings.forEach(setting -> attemptWithDefaults(List.of(setting)));
     }
 
-    private void attemptWithout(List<Arg> settings) {
+    /** Tries all programs with these settings at their defaults. */
+    private void attemptWithDefaults(List<Arg> settings) {
         if (!shouldGiveUp()) {
             attemptIgnoringBudget(
-                    earlier.stream().map(before -> without(settings, before)).toList(), without(settings, program));
+                    earlier.stream().map(before -> withDefaults(settings, before)).toList(), withDefaults(settings, program));
         }
     }
 
     /** Returns a program with these settings of its setup at their defaults. */
-    private static Program without(List<Arg> settings, Program original) {
+    private static Program withDefaults(List<Arg> settings, Program original) {
         Call setup = original.setup();
         for (Arg setting : settings) {
             setup = setup.with(setting, setting.min());
@@ -534,15 +571,16 @@ public final class Shrinker {
     private static List<Call> simplerVariants(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg arg : call.type().args()) {
-            if (call.has(arg) && arg != Arg.DELAY && arg != Arg.VA && arg != Arg.TO && arg != Arg.CHILD) {
+            if (call.has(arg) && !WHERE_AND_WHEN.contains(arg)) {
                 calls.add(reset(call, arg));
             }
         }
         int half = call.len() / 2;
-        calls.add(call.with(Arg.LEN, call.len() - half));
-        calls.add(call.with(Arg.LEN, call.len() - half).with(Arg.VA, call.va() + half));
-        calls.add(call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE))));
-        calls.add(call.as(CallTable.row(call.type()).simpler()));
+        Call lowerHalf = call.with(Arg.LEN, call.len() - half);
+        Call upperHalf = lowerHalf.with(Arg.VA, call.va() + half);
+        Call withOneRacingCall = call.with(Arg.RACE, Math.min(1, call.get(Arg.RACE)));
+        Call ofSimplerType = call.as(CallTable.row(call.type()).simpler());
+        calls.addAll(List.of(lowerHalf, upperHalf, withOneRacingCall, ofSimplerType));
         return calls;
     }
 

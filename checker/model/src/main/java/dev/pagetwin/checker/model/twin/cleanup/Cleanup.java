@@ -40,15 +40,17 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Ends a run with steps that bring hidden bugs to light. A design may keep tags anywhere while a page is swapped out or
- * migrating, so many losses show only when the page is mapped again, and leaks show only when everything is freed.
+ * Ends a run of the model with steps that bring hidden bugs to light. The <i>design</i>, the scheme for managing memory
+ * tags that is under test, may keep tags anywhere while a page is swapped out or migrating. So many losses show only
+ * when the page is mapped again, and leaks show only when everything is freed. The cleanup has five parts:
  *
  * <ol>
  *   <li>Finish all calls in progress.
  *   <li>Read back every mapped page, from swap if necessary.
  *   <li>Unmap everything, and read back the shmem pages that no process had mapped.
  *   <li>Free the rest, and end a running swapoff.
- *   <li>With dynamic tag storage, store data in each block, to see that the design gives it up.
+ *   <li>With <i>dynamic tag storage</i>, where a block of frames holds either tags or data, store data in each block,
+ *       to see that the design gives it up.
  * </ol>
  *
  * <p>These are ordinary steps of the {@link LiveRun}, so each is checked. They may include operations that the run's
@@ -62,6 +64,8 @@ public final class Cleanup {
     private static final int ONE_PAGE = 1;
 
     private final LiveRun run;
+
+    /** Finds the steps for tasks such as "fault this page in". {@link LiveRun#reach} takes them. */
     private final KernelGoals goals;
 
     public Cleanup(LiveRun run, KernelGoals goals) {
@@ -70,8 +74,8 @@ public final class Cleanup {
     }
 
     /**
-     * Ends a run of given steps. The cleanup depends on nothing but their last state, so they get one verdict from
-     * every front end.
+     * Appends the cleanup to a run whose steps were given, as by a file. The cleanup depends on nothing but the run's
+     * last state, so the same steps get the same verdict from every command and test.
      *
      * @throws IllegalStateException as {@link #append} does
      */
@@ -111,11 +115,12 @@ public final class Cleanup {
      */
     public void appendKeeping(@Nullable MmId survivor) {
         finishCalls();
-        require(!run.machine().mms().any(mm -> mm.call() != null), "finish its calls");
-        List<Offset> unread = new ArrayList<>(run.machine().file().entries().keys());
+        boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
+        require(!hasCallInProgress, "finish its calls");
+        List<Offset> unreadShmem = new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
-        readMappings(/* inSwap= */ false, unread);
-        readMappings(/* inSwap= */ true, unread);
+        readMappings(/* inSwap= */ false, unreadShmem);
+        readMappings(/* inSwap= */ true, unreadShmem);
         for (MmId mm : run.machine().mms().keys()) {
             if (survivor != null && !mm.equals(survivor)) {
                 call(new Exit(mm));
@@ -123,7 +128,7 @@ public final class Cleanup {
         }
         // Stop before teardown punches holes into the shmem file, whose remaining pages are still to be read.
         tearDownUntil(op -> op instanceof Punch);
-        readShmemBack(unread);
+        readShmemBack(unreadShmem);
         tearDown();
         endSwapoff();
         reuseTagStorage(block -> true);
@@ -154,15 +159,15 @@ public final class Cleanup {
     /**
      * Reads either the swapped-out or the other pages of all VMAs.
      *
-     * @param unread the offsets of the shmem pages that are still to be read; those that are read here are removed
+     * @param unreadShmem the offsets of the shmem pages that are still to be read; those that are read here are removed
      */
-    private void readMappings(boolean inSwap, List<Offset> unread) {
+    private void readMappings(boolean inSwap, List<Offset> unreadShmem) {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va va : run.machine().mm(mm).vmas().keys()) {
-                if (!run.isOver() && inSwap == (KernelGoals.slotAt(run.machine(), mm, va) != null)) {
+                if (!run.isOver() && isInSwap(mm, va) == inSwap) {
                     Offset offset = run.machine().offset(mm, va);
                     if (read(mm, va) && offset != null) {
-                        unread.remove(offset);
+                        unreadShmem.remove(offset);
                     }
                 }
             }
@@ -184,6 +189,7 @@ public final class Cleanup {
         }
         require(!isInaccessible(mm, va) || lacksMemory(mm, va), "read every page");
         if (run.twin().comparison() == Compare.RESULTS) {
+            // The states are not compared, so only a load can show a wrong content.
             loadDataAndTags(mm, va);
         }
         return !run.isOver() && run.machine().mm(mm).mapped(va) != null;
@@ -211,11 +217,16 @@ public final class Cleanup {
      * can cause that.
      */
     private boolean lacksMemory(MmId mm, Va va) {
-        return Finishing.isOutOfMemory(run.machine())
-                || run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
+        if (Finishing.isOutOfMemory(run.machine())) {
+            return true;
+        }
+        return run.machine().mm(mm).ptes().get(va) instanceof Pte.Present entry && entry.waits();
     }
 
-    /** Maps the shmem pages that no process has mapped. The resident ones come first, and make room for the others. */
+    /**
+     * Reads the shmem pages that no process has mapped: maps each at address 0, reads it, and frees it. The resident
+     * ones come first, and make room for the others.
+     */
     private void readShmemBack(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
         Va va = Va.of(0);
@@ -225,6 +236,7 @@ public final class Cleanup {
             if (!file.entries().has(offset)) {
                 continue;
             }
+            // The ghost state has the tags that user space has last stored.
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
             if (call(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
@@ -271,7 +283,11 @@ public final class Cleanup {
         Machine m = run.machine();
         boolean isPresentButInaccessible = m.mm(mm).ptes().get(va) instanceof Pte.Present entry
                 && (entry.waits() || !entry.prot().readable());
-        return isPresentButInaccessible || KernelGoals.slotAt(m, mm, va) != null;
+        return isPresentButInaccessible || isInSwap(mm, va);
+    }
+
+    private boolean isInSwap(MmId mm, Va va) {
+        return KernelGoals.slotAt(run.machine(), mm, va) != null;
     }
 
     /**
@@ -288,9 +304,9 @@ public final class Cleanup {
             }
         }
         for (Pfn page : run.machine().folios().keys()) {
-            if (!run.machine().free(page)
-                    && run.machine().folio(page).cached()
-                    && !run.takeIfEnabled(new FreeSwap(page))) {
+            // What is left in the swap cache goes by freeing its slot, or else by reclaim.
+            boolean isInSwapCache = !run.machine().free(page) && run.machine().folio(page).cached();
+            if (isInSwapCache && !run.takeIfEnabled(new FreeSwap(page))) {
                 run.reach(goals.swapOut(page));
                 finishCalls();
             }
@@ -360,12 +376,12 @@ public final class Cleanup {
      * @param blocks selects the blocks, by their first frame
      */
     public void reuseTagStorage(Predicate<Pfn> blocks) {
-        if (!run.machine().managed()) {
+        boolean hasDynamicTagStorage = run.machine().managed();
+        if (!hasDynamicTagStorage) {
             return;
         }
         MmId mm = run.machine().mms().keys().get(0);
-        // The addresses without a VMA.
-        List<Va> addresses = run.machine().bounds().vaIds().stream()
+        List<Va> addressesWithoutVma = run.machine().bounds().vaIds().stream()
                 .filter(address -> !run.machine().mm(mm).vmas().has(address))
                 .toList();
         List<Va> mapped = new ArrayList<>();
@@ -376,12 +392,12 @@ public final class Cleanup {
                     continue;
                 }
                 List<Pfn> frames = goals.framesForData(region.blockPages()).stream()
-                        .limit(addresses.size())
+                        .limit(addressesWithoutVma.size())
                         .map(block::plus)
                         .toList();
                 // Each frame needs an address. The VMAs are kept for the next block.
                 while (mapped.size() < frames.size()) {
-                    Va va = addresses.get(mapped.size());
+                    Va va = addressesWithoutVma.get(mapped.size());
                     mapped.add(va);
                     call(new Mmap(mm, va, ONE_PAGE, Prot.RW, /* mte= */ false));
                 }

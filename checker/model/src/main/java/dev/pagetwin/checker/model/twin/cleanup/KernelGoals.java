@@ -55,10 +55,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Plays the kernel's part in a run: finds the steps that carry out a task such as "swap this page out" or "finish all
  * calls". The {@link Cleanup} and the random tests use it.
  *
- * <p>Each task is a {@link Goal}, a function from the current state to the next step. A goal does not follow a fixed
- * script. It lists the steps that could help, and takes the first one that is <em>enabled</em>, which means that the
- * specification's guard accepts it in this state. So a goal works from any state, on a machine of any size, and
- * whatever the design has chosen before.
+ * <p>The model splits a <i>call</i> (a system call or a page fault) into several atomic <i>steps</i>, each an
+ * {@link Op}. The <i>design</i> is the scheme for managing memory tags that is under test.
+ *
+ * <p>Each task is a {@link Goal}, a function from the current state to the next step, or to null once it is done. A
+ * goal does not follow a fixed script. It lists the steps that could help, and takes the first one that is
+ * <em>enabled</em>, which means that the specification's guard accepts it in this state. So a goal works from any
+ * state, on a machine of any size, and whatever the design has chosen before.
  *
  * <p>Where the kernel has a choice, this class always makes the same one. Random tests override the protected methods
  * to vary it. Throughout, {@code m} is the specification's state, and the argument {@code OK} lets an allocation
@@ -74,12 +77,15 @@ public class KernelGoals {
     /** Accepts the operations that the user allows. */
     private final Predicate<Op> allowed;
 
+    /** Chooses a free page frame whenever a step needs one. */
     private final Placement frames;
+
+    /** Chooses a free swap slot whenever a step needs one. */
     private final Placement slots;
 
     /** Goals that take the lowest free frame and slot. */
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
-        this(allowed, new Placement(bounds.pages(), 0, 0), new Placement(bounds.slots(), 0, 0));
+        this(allowed, new Placement(bounds.pages(), /* first= */ 0, /* stride= */ 0), new Placement(bounds.slots(), /* first= */ 0, /* stride= */ 0));
     }
 
     protected KernelGoals(Predicate<Op> allowed, Placement frames, Placement slots) {
@@ -119,11 +125,14 @@ public class KernelGoals {
 
     /** Takes the page faults that an access needs. */
     public Goal access(MmId mm, Va va, boolean write) {
-        Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
+        Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
-            if (!m.alive(mm) || !m.mm(mm).vmas().has(va) || access.guard(m) == null) {
+            boolean hasVma = m.alive(mm) && m.mm(mm).vmas().has(va);
+            // A guard returns null if it accepts the step. The access then needs no further fault.
+            if (!hasVma || access.guard(m) == null) {
                 return null;
             }
+            // A process that is in the middle of a call continues that first.
             Op ownStep = m.mmapLocked(mm) ? callStep(m, mm) : fault(m, mm, va, write);
             // If the process has to wait, finish the work of others that blocks it.
             return ownStep == null ? finishingStep(m) : ownStep;
@@ -196,7 +205,7 @@ public class KernelGoals {
         };
     }
 
-    /** Brings a page back during swapoff. */
+    /** Brings the page at an address back from swap, as {@code try_to_unuse} does during swapoff. */
     public Goal unuse(MmId mm, Va va) {
         return m -> {
             if (!m.alive(mm)) {
@@ -218,9 +227,9 @@ public class KernelGoals {
     public Goal finishSwapoff() {
         return m -> {
             for (SlotId slot : m.bounds().slotIds()) {
-                boolean toEmpty = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
+                boolean needsEmptying = m.deviceStateOf(slot) == SwapDeviceState.IN_SWAPOFF
                         && m.slot(slot).state() != SlotState.FREE;
-                Op op = toEmpty ? emptyingStep(m, slot) : null;
+                Op op = needsEmptying ? emptyingStep(m, slot) : null;
                 if (op != null) {
                     return op;
                 }
@@ -230,7 +239,10 @@ public class KernelGoals {
         };
     }
 
-    /** The next step of {@code try_to_unuse} for a slot in use, or null. */
+    /**
+     * The next step of {@code try_to_unuse} for a slot in use, or null. It reads the slot into the swap cache, gives
+     * the page to each shmem offset and PTE that refers to the slot, and then frees the slot.
+     */
     private @Nullable Op emptyingStep(Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);
         if (cached == null) {
@@ -336,13 +348,12 @@ public class KernelGoals {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
-            boolean continuesCall = kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
-            boolean hasNoChoice =
-                    kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
-            if (continuesCall && hasNoChoice) {
-                Op step = kind.make(kind.args().stream()
+            if (continuesCall(kind) && needsNoChoice(kind)) {
+                // Each argument is either the process, or the outcome of an allocation.
+                List<Object> arguments = kind.args().stream()
                         .<Object>map(arg -> arg.type() == MmId.class ? mm : OK)
-                        .toList());
+                        .toList();
+                Op step = kind.make(arguments);
                 if (!givingUp.contains(step)) {
                     steps.add(step);
                 }
@@ -351,12 +362,22 @@ public class KernelGoals {
         return steps.toArray(Op[]::new);
     }
 
+    /** Whether an operation is a later step of a call: it can end something, and is rejected if no call is running. */
+    private static boolean continuesCall(OpKind kind) {
+        return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
+    }
+
+    /** Whether an operation takes no arguments but a process and the outcomes of its allocations. */
+    private static boolean needsNoChoice(OpKind kind) {
+        return kind.args().stream().allMatch(arg -> arg.type() == MmId.class || arg.type() == Op.Alloc.class);
+    }
+
     /** The steps that end a call without success: by a retry, a failed allocation or a signal. */
     private static Op[] waysToGiveUp(MmId mm) {
         return new Op[] {
             new SwapIn.Retry(mm),
-            new SwapIn.Read(mm, null, /* bypass= */ false),
-            new ForkCopy(mm, null),
+            new SwapIn.Read(mm, /* page= */ null, /* bypass= */ false),
+            new ForkCopy(mm, /* page= */ null),
             new Collapse.Abort(mm),
             new Storage.Fail(mm, Storage.Why.SIGNAL)
         };

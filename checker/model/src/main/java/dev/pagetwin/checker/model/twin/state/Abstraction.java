@@ -67,12 +67,18 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *   <li>Ghost state (the values that user space last stored) is copied from the specification.
  * </ul>
  *
+ * <p><i>Saved tags</i> are the copy of a page's memory tags that is kept while the page is in swap. A <i>design</i> is
+ * the scheme for managing tags that is under test. With <i>dynamic tag storage</i>, a block of frames holds either the
+ * tags of other pages or ordinary data. The class also decodes return codes and raw PTEs, for {@link EventLog} and for
+ * reports.
+ *
  * <p>Building a {@code Machine} is slow, so {@link #matchesExactly} first compares the two sides in place.
  * {@code MmAbstraction} and {@code SwapAbstraction} are the parts of this class for address spaces and for swap.
  */
 public final class Abstraction {
     /** One shared result for each {@link Rejection}, by ordinal. */
-    private static final Result.Rejected[] REJECTED = rejected();
+    private static final Result.Rejected[] REJECTED =
+            Arrays.stream(Rejection.values()).map(Result.Rejected::new).toArray(Result.Rejected[]::new);
 
     private final Bounds bounds;
     private final KernelView view;
@@ -81,8 +87,9 @@ public final class Abstraction {
     private final byte[] tags;
 
     /** A scratch buffer for the tags of one page, with two tags in each byte. */
-    private final byte[] packed;
+    private final byte[] packedTags;
 
+    /** Compares {@link #packedTags} with the specification's tags. */
     private final EqualTags equalTags;
     private final MmAbstraction addressSpaces;
     private final SwapAbstraction swap;
@@ -94,7 +101,7 @@ public final class Abstraction {
         this.bounds = bounds;
         this.view = view;
         this.tags = new byte[bounds.granules()];
-        this.packed = new byte[view.geometry().tagBytes()];
+        this.packedTags = new byte[view.geometry().tagBytes()];
         this.equalTags = new EqualTags(bounds.pages(), bounds.granules());
         this.addressSpaces = new MmAbstraction(view, bounds);
         this.swap = new SwapAbstraction(view, bounds, tags);
@@ -129,12 +136,13 @@ public final class Abstraction {
         return PteCodec.isValid(word) ? validTranslation(bounds, word) : null;
     }
 
+    /** Decodes a raw PTE that is known to be valid. */
     static HardwareEvent.Translation validTranslation(Bounds bounds, long word) {
         return new HardwareEvent.Translation(
                 PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
                 PteCodec.isCont(word),
                 PteCodec.prot(word) == Prot.RW,
-                PteCodec.permits(word),
+                /* writes= */ PteCodec.permits(word),
                 PteCodec.isTagged(word),
                 PteCodec.isDirty(word),
                 PteCodec.isYoung(word));
@@ -152,6 +160,7 @@ public final class Abstraction {
         if (!view.alive(mm)) {
             return null;
         }
+        // Round down to the start of the block.
         int first = written.va().index() / size * size;
         List<HardwareEvent.@Nullable Translation> entries = new ArrayList<>();
         Set<Pfn> folios = new HashSet<>();
@@ -197,10 +206,6 @@ public final class Abstraction {
         return ResultCode.isRejected(resultCode) && ResultCode.rejection(resultCode) == reason;
     }
 
-    private static Result.Rejected[] rejected() {
-        return Arrays.stream(Rejection.values()).map(Result.Rejected::new).toArray(Result.Rejected[]::new);
-    }
-
     /** Reads the implementation state that the specification does not model. Each call overwrites the last result. */
     public HiddenState hiddenState() {
         if (lastHiddenState == null) {
@@ -214,15 +219,16 @@ public final class Abstraction {
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
             Arrays.fill(tags, (byte) 0);
-            boolean kept = view.expectedTags(/* mm= */ -1, /* va= */ -1, slot, tags);
-            hiddenState.setSlot(slot, kept, tags, view.slotData(slot));
+            // Ask by slot alone, without naming a process or an address.
+            boolean hasSavedTags = view.expectedTags(/* mm= */ -1, /* va= */ -1, slot, tags);
+            hiddenState.setSlot(slot, hasSavedTags, tags, view.slotData(slot));
         }
         return hiddenState;
     }
 
     /** The implementation's state, with all tolerances applied and with the specification's ghost state. */
     public Machine machine(Machine spec) {
-        return machine(spec, id -> page(id, spec));
+        return machine(spec, id -> pageWithTolerances(id, spec));
     }
 
     /**
@@ -230,9 +236,10 @@ public final class Abstraction {
      * restored early or late do not apply.
      */
     public Machine machineWithActualTags(Machine spec) {
-        return machine(spec, id -> content(id.index()));
+        return machine(spec, id -> actualPage(id.index()));
     }
 
+    /** Builds the implementation's state, and takes the content of each frame from {@code pages}. */
     private Machine machine(Machine spec, Function<Pfn, Page> pages) {
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
         return new Machine(
@@ -251,13 +258,14 @@ public final class Abstraction {
     /** The implementation's reference counts and leaked saved tags. */
     public Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
+        List<Pfn> framesWithDynamicStorage = spec.managed() ? spec.bounds().pfns() : List.of();
         return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
                 IdMap.of(spec.bounds().slotIds(), id -> view.users(id.index())),
                 IdMap.of(
-                        spec.managed() ? spec.bounds().pfns() : List.of(),
-                        id -> view.blockAround(id.index()) == id.index() ? view.blockUsers(id.index()) : null),
+                        framesWithDynamicStorage,
+                        id -> beginsStorageBlock(id.index()) ? view.blockUsers(id.index()) : null),
                 List.copyOf(leakedTags));
     }
 
@@ -279,7 +287,7 @@ public final class Abstraction {
      * Fast path: whether the states match exactly. True implies that {@link #machine} and {@link #accounting} match
      * too; false is inconclusive.
      */
-    public boolean matchesExactly(Machine spec, ReferenceCounts counted) {
+    public boolean matchesExactly(Machine spec, ReferenceCounts expectedCounts) {
         for (MmId id : spec.bounds().mmIds()) {
             if (!addressSpaces.agreesOnMm(id, spec)) {
                 return false;
@@ -290,20 +298,20 @@ public final class Abstraction {
                 return false;
             }
         }
-        return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(counted);
+        return agreesOnFile(spec) && agreesOnSlots(spec) && agreesOnCounts(expectedCounts);
     }
 
     /**
      * Compares only the state of dynamic tag storage. Leaks are checked too, because a block that holds data and tags
      * at once is reported as a leak, and may be gone again before the next full comparison.
      */
-    public boolean matchesTagStorage(Machine spec, ReferenceCounts counted) {
+    public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
             if (spec.page(id).reserved() != view.reserved(id.index())) {
                 return false;
             }
         }
-        return agreesOnBlocks(counted) && leakedTags().isEmpty();
+        return agreesOnBlocks(expectedCounts) && leakedTags().isEmpty();
     }
 
     /** The specification's state with the tags that each allocated page really has. */
@@ -314,7 +322,7 @@ public final class Abstraction {
             for (int i = 0; i < pages; i++) {
                 Pfn id = head.plus(i);
                 if (!agreesOnFrame(id, spec)) {
-                    updated = updated.withPage(id, Refinement.withTagsOf(content(id.index()), spec.page(id)));
+                    updated = updated.withPage(id, Refinement.withTagsOf(actualPage(id.index()), spec.page(id)));
                 }
             }
         }
@@ -349,10 +357,11 @@ public final class Abstraction {
         if (state != TagState.TAGGED) {
             return specified.tags().isZero();
         }
-        view.packedTags(pfn, packed);
-        return equalTags.areEqual(pfn, specified.tags(), packed);
+        view.packedTags(pfn, packedTags);
+        return equalTags.areEqual(pfn, specified.tags(), packedTags);
     }
 
+    /** Compares the swap slots and the swap devices, and checks that no saved tags have leaked. */
     private boolean agreesOnSlots(Machine spec) {
         if (!swap.differingSlots(spec).isEmpty()) {
             return false;
@@ -366,29 +375,29 @@ public final class Abstraction {
     }
 
     /** Whether the implementation's counters have the expected values. */
-    private boolean agreesOnCounts(ReferenceCounts counted) {
+    private boolean agreesOnCounts(ReferenceCounts expectedCounts) {
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
-            if (counted.references(pfn) != view.refcount(pfn) || counted.mappings(pfn) != view.mapcount(pfn)) {
+            if (expectedCounts.references(pfn) != view.refcount(pfn) || expectedCounts.mappings(pfn) != view.mapcount(pfn)) {
                 return false;
             }
         }
         for (int slot = 0; slot < bounds.slots(); slot++) {
-            if (counted.users(slot) != view.users(slot)) {
+            if (expectedCounts.users(slot) != view.users(slot)) {
                 return false;
             }
         }
-        return agreesOnBlocks(counted);
+        return agreesOnBlocks(expectedCounts);
     }
 
     /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
-    private boolean agreesOnBlocks(ReferenceCounts counted) {
-        for (Pfn page : counted.managed()) {
-            boolean begins = counted.beginsBlock(page);
+    private boolean agreesOnBlocks(ReferenceCounts expectedCounts) {
+        for (Pfn page : expectedCounts.managed()) {
+            boolean begins = expectedCounts.beginsBlock(page);
             int frame = page.index();
-            if (begins != (view.blockAround(frame) == frame)) {
+            if (begins != beginsStorageBlock(frame)) {
                 return false;
             }
-            if (begins && counted.storageUsers(frame) != view.blockUsers(frame)) {
+            if (begins && expectedCounts.storageUsers(frame) != view.blockUsers(frame)) {
                 return false;
             }
         }
@@ -402,17 +411,23 @@ public final class Abstraction {
         return pfn < 0 ? null : Pfn.of(pfn);
     }
 
+    /** Whether a frame is the first of a block of dynamic tag storage, in the implementation. */
+    private boolean beginsStorageBlock(int pfn) {
+        return view.blockAround(pfn) == pfn;
+    }
+
     private boolean isHead(int pfn) {
         return !view.free(pfn) && view.head(pfn) == pfn;
     }
 
+    /** The implementation's folio with this head page. */
     private Folio folio(int pfn) {
         int slot = view.folioSlot(pfn);
-        Pfn to = pfnOrNull(view.migrationTo(pfn));
+        Pfn migrationTarget = pfnOrNull(view.migrationTo(pfn));
         return new Folio(
                 view.order(pfn),
                 view.lock(pfn),
-                to == null ? null : new Destination(to, view.moved(pfn), view.awaitsCopy(pfn)),
+                migrationTarget == null ? null : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn)),
                 view.dirty(pfn),
                 view.writeback(pfn),
                 slot < 0 ? null : SlotId.of(slot),
@@ -423,14 +438,19 @@ public final class Abstraction {
     /**
      * The content of a page. Tags that are restored before it is mapped, or only when its PTE is set, are tolerated.
      */
-    private Page page(Pfn id, Machine spec) {
+    private Page pageWithTolerances(Pfn id, Machine spec) {
         int pfn = id.index();
-        Page page = content(pfn);
+        Page page = actualPage(pfn);
         Page specified = spec.page(id);
-        boolean hasTagsEarly =
-                page.tagged() && !specified.tagged() && view.mapcount(pfn) == 0 && !spec.free(id) && mayHaveTagsEarly(id, page, spec);
+        boolean hasExtraTags = page.tagged() && !specified.tagged();
+        boolean hasTagsEarly = hasExtraTags && isAllocatedButUnmapped(id, spec) && mayHaveTagsEarly(id, page, spec);
+        // "Installs" means that a swap fault is about to set the PTE for the page.
         boolean getsTagsLate = !page.tagged() && specified.tagged() && spec.installs(id);
         return hasTagsEarly || getsTagsLate ? specified.withData(page.data()) : page;
+    }
+
+    private boolean isAllocatedButUnmapped(Pfn id, Machine spec) {
+        return view.mapcount(id.index()) == 0 && !spec.free(id);
     }
 
     /**
@@ -441,7 +461,7 @@ public final class Abstraction {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
             return spec.mms()
-                    .any(mm -> mm.call() instanceof Call.SwappingIn s && !s.bypass() && Objects.equals(id, s.page()));
+                    .any(mm -> mm.call() instanceof Call.SwappingIn swapIn && !swapIn.bypass() && Objects.equals(id, swapIn.page()));
         }
         return page.tags().equals(spec.tagStore().saved().get(slot));
     }
@@ -449,8 +469,10 @@ public final class Abstraction {
     /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
     private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
+            // The page is the source of a migration that is committed.
             return spec.migrationTarget(id);
         }
+        // If the page is the destination of a migration that is not committed yet, the source still has the entry.
         Pfn head = spec.head(id);
         Pfn source = spec.folios()
                 .first(folio -> folio.copyUncommitted() && folio.destination().equals(head));
@@ -458,7 +480,7 @@ public final class Abstraction {
     }
 
     /** The content of a page as it really is, except that a free page's data and an untagged page's tags read as 0. */
-    private Page content(int pfn) {
+    private Page actualPage(int pfn) {
         int data = view.free(pfn) ? 0 : view.data(pfn);
         TagState state = view.tagState(pfn);
         boolean exclusive = view.anonExclusive(pfn);
@@ -466,10 +488,11 @@ public final class Abstraction {
         if (state != TagState.TAGGED) {
             return new Page(data, Tags.zero(tags.length), state, exclusive, reserved);
         }
-        view.tags(pfn, packed, tags);
+        view.tags(pfn, packedTags, tags);
         return new Page(data, Tags.of(tags), TagState.TAGGED, exclusive, reserved);
     }
 
+    /** The page or swap slot at an offset of the implementation's shmem file; null for a hole. */
     private @Nullable FileEntry fileEntry(int offset) {
         int slot = view.fileSlot(offset);
         Pfn page = pfnOrNull(view.filePage(offset));

@@ -28,7 +28,11 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * key, and decodes and judges each distinct log once.
  */
 public final class EventLog implements HardwareListener {
-    /** The types of event. The listener method of the same name shows the arguments of each. Booleans are 0 or 1. */
+    /**
+     * The types of event. The listener method of the same name shows the arguments of each. Booleans are 0 or 1, and
+     * unused arguments are 0. In BLOCK_RESERVED and BLOCK_RELEASED, a block is one of dynamic tag storage: a group of
+     * frames that holds either tags or data.
+     */
     private enum EventType {
         ALLOCATED,
         TAGS_WRITTEN,
@@ -46,16 +50,25 @@ public final class EventLog implements HardwareListener {
     /** An event is its type and four arguments. */
     private static final int EVENT_WORDS = 5;
 
-    // The parts of maxEventsOfStep.
+    // A step may have a fixed number of events, plus some for each page frame and PTE of the machine.
     private static final int BASE_EVENT_LIMIT = 1_000_000;
     private static final int EVENTS_PER_PAGE_OR_PTE = 100;
 
     /** All CPUs and devices that can cache a translation. */
     private static final Set<Agent> ALL_AGENTS = Set.of(Agent.values());
 
+    private static final Set<Agent> ALL_CPUS = Set.of(Agent.CPU, Agent.OTHER_CPU);
+    private static final Set<Agent> ALL_BUT_OTHER_CPU = Set.of(Agent.CPU, Agent.DEVICE);
+
     private final Bounds bounds;
+
+    /** Reads the kernel's current PTEs, for the state of contpte blocks after the step. */
     private final Abstraction abstraction;
+
+    /** The dirty cache lines of dynamic tag storage. Writes and cache cleaning only update this, and are not logged. */
     private final DirtyLines dirtyLines;
+
+    /** The step's events in their order, as {@link #EVENT_WORDS} numbers each. */
     private final LongArrayList log = new LongArrayList();
 
     /**
@@ -67,6 +80,7 @@ public final class EventLog implements HardwareListener {
     /** A step with more events than this is taken to be in an endless loop, and is aborted before it fills the heap. */
     private final long maxEventsOfStep;
 
+    /** The number of events since the step began or a snapshot was loaded, to compare with the limit. */
     private long eventsOfStep;
 
     /** Is told when hardware updates a PTE for another CPU. */
@@ -80,12 +94,14 @@ public final class EventLog implements HardwareListener {
         this.maxEventsOfStep = BASE_EVENT_LIMIT + EVENTS_PER_PAGE_OR_PTE * pagesAndPtes;
     }
 
+    /** Forgets the events, before a new step. */
     public void clear() {
         log.clear();
         raceEvents.clear();
         eventsOfStep = 0;
     }
 
+    /** The number of events so far, without those of another CPU. */
     public int size() {
         return log.size() / EVENT_WORDS;
     }
@@ -113,6 +129,7 @@ public final class EventLog implements HardwareListener {
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             HardwareEvent event = decode(at);
             events.add(event);
+            // Only an implementation that folds PTEs has contpte blocks. A write of several pages is one to a PMD.
             if (abstraction.folds()
                     && event instanceof HardwareEvent.PteWritten written
                     && written.pages() == 1
@@ -129,6 +146,7 @@ public final class EventLog implements HardwareListener {
 
     /** A number that identifies the contpte block of a written PTE among those of all processes. */
     private int blockNumber(HardwareEvent.PteWritten written) {
+        // Round down to the start of the block, whose size is a power of two.
         int firstVa = written.va().index() & -bounds.contPtes();
         return written.mm().index() * bounds.vas() + firstVa;
     }
@@ -141,6 +159,7 @@ public final class EventLog implements HardwareListener {
     /** A write to a PTE, with the PTE's earlier value. */
     record PteWrite(MmId mm, Va va, long was) {}
 
+    /** The step's writes to PTEs, in their order. */
     public List<PteWrite> pteWrites() {
         List<PteWrite> writes = new ArrayList<>();
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
@@ -179,32 +198,39 @@ public final class EventLog implements HardwareListener {
             case TAGS_WRITTEN -> new HardwareEvent.TagsWritten(Pfn.of(first));
             case FLAG_SET -> new HardwareEvent.FlagSet(Pfn.of(first));
             case TAGS_WRITTEN_WITHOUT_STORAGE -> new HardwareEvent.TagsWrittenWithoutStorage(Pfn.of(first));
-            case BLOCK_RESERVED -> new HardwareEvent.BlockReserved(Pfn.of(first), second == 1);
-            case BLOCK_RELEASED -> new HardwareEvent.BlockReleased(Pfn.of(first), second < 0 ? null : Pfn.of(second));
-            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(first == 1);
-            case PTE_WRITTEN, PMD_WRITTEN ->
-                new HardwareEvent.PteWritten(
-                        MmId.of(first),
-                        Va.of(second),
-                        type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1,
-                        Abstraction.translation(bounds, third),
-                        Abstraction.translation(bounds, fourth));
-            case FLUSHED ->
-                new HardwareEvent.Flushed(
-                        MmId.of(first),
-                        Va.of(second),
-                        Va.of((int) third),
-                        fourth == 1 ? ALL_AGENTS : Set.of(Agent.CPU, Agent.OTHER_CPU));
-            case FLUSHED_LOCALLY ->
-                new HardwareEvent.Flushed(
-                        MmId.of(first), Va.of(second), Va.of((int) third), Set.of(Agent.CPU, Agent.DEVICE));
+            case BLOCK_RESERVED -> {
+                boolean hasDirtyData = second == 1;
+                yield new HardwareEvent.BlockReserved(Pfn.of(first), hasDirtyData);
+            }
+            case BLOCK_RELEASED -> {
+                Pfn pageWithDirtyTags = Abstraction.pfnOrNull(second);
+                yield new HardwareEvent.BlockReleased(Pfn.of(first), pageWithDirtyTags);
+            }
+            case MIGHT_SLEEP -> new HardwareEvent.MightSleep(/* atomic= */ first == 1);
+            case PTE_WRITTEN, PMD_WRITTEN -> {
+                int pages = type == EventType.PMD_WRITTEN ? 1 << bounds.order() : 1;
+                HardwareEvent.Translation before = Abstraction.translation(bounds, third);
+                HardwareEvent.Translation after = Abstraction.translation(bounds, fourth);
+                yield new HardwareEvent.PteWritten(MmId.of(first), Va.of(second), pages, before, after);
+            }
+            case FLUSHED -> {
+                boolean reachesDevices = fourth == 1;
+                yield flush(first, second, (int) third, reachesDevices ? ALL_AGENTS : ALL_CPUS);
+            }
+            case FLUSHED_LOCALLY -> flush(first, second, (int) third, ALL_BUT_OTHER_CPU);
         };
+    }
+
+    /** A flush of a range of addresses from the TLBs of these agents. */
+    private static HardwareEvent flush(int mm, int firstVa, int lastVa, Set<Agent> agents) {
+        return new HardwareEvent.Flushed(MmId.of(mm), Va.of(firstVa), Va.of(lastVa), agents);
     }
 
     private void add(EventType type, int argument) {
         add(type, argument, 0, 0, 0);
     }
 
+    /** Appends an event to the log, or aborts the step if it has had too many. */
     private void add(EventType type, int first, int second, long third, long fourth) {
         if (++eventsOfStep > maxEventsOfStep) {
             throw HangDetector.hang();
@@ -290,6 +316,8 @@ public final class EventLog implements HardwareListener {
     public void flushedLocally(int mm, int first, int last) {
         add(EventType.FLUSHED_LOCALLY, mm, first, last, 0);
     }
+
+    // The next three events come from the other CPU of a race.
 
     @Override
     public void marked(int mm, int va, boolean dirty, long now) {

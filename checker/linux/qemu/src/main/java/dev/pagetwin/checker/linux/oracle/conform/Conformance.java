@@ -59,6 +59,7 @@ public final class Conformance {
             this(new HashSet<>(), new HashSet<>());
         }
 
+        /** Records one call. The two lists have the same pages in the same order. */
         void add(List<AbstractPage> before, Call call, List<AbstractPage> after) {
             states.addAll(after);
             for (int i = 0; i < after.size(); i++) {
@@ -104,6 +105,7 @@ public final class Conformance {
             Set<WorkloadModel.State> model,
             Set<Flag> ignored,
             Set<PlanLimit> limits) {
+        /** Returns the parts of this node by which the search recognises a state that it has visited. */
         Identity identity() {
             List<Vma> vmas = new ArrayList<>();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
@@ -143,10 +145,16 @@ public final class Conformance {
     /** The dirty bits of a PTE and of a folio. */
     private static final Set<Flag> DIRTY = Set.of(Flag.DIRTY_PTE, Flag.DIRTY_FOLIO);
 
+    /** Picks the program with fewer calls. */
     private static final BinaryOperator<Program> SHORTER = BinaryOperator.minBy(
             Comparator.comparingInt(program -> program.calls().size()));
 
+    // The results so far, which ConformanceReport reads.
+
+    /** The page states and changes that Linux has shown. */
     final Seen inLinux = new Seen();
+
+    /** The page states and changes that the model allows for the same calls. */
     final Seen inModel = new Seen();
 
     /** The size of the search, by the name of the workload. */
@@ -163,8 +171,12 @@ public final class Conformance {
 
     /** For each arrow that Linux has taken, the shortest program that shows it. */
     private final Map<Sighting, Program> sightings = new HashMap<>();
+
+    /** The states in which the starts of all workloads so far have ended. */
     private final Set<EndState> endStates = new HashSet<>();
     private final PageSource linux;
+
+    /** The operations that the kernel's release has, and its usual choices of policy. */
     private final Choosing release;
     private final Progress progress;
 
@@ -256,22 +268,25 @@ public final class Conformance {
      * if the model lacks it, or if the two sides differ in more than minor flags.
      */
     private @Nullable Node compare(WorkloadModel model, Node node, Call call) {
+        // The system call specification predicts no state if the call is undefined here.
         Memory memory = new Step(call).predict(node.memory());
         if (memory == null) {
             return null;
         }
         WorkloadModel.Ends ends = model.after(node.model(), call);
-        if (ends.arrows().isEmpty() && !ends.lacking().isEmpty()) {
+        // The keys of ends.arrows() are the states in which the call may end in the model.
+        boolean modelLacksCall = ends.arrows().isEmpty() && !ends.lacking().isEmpty();
+        if (modelLacksCall) {
             lacking.addAll(ends.lacking());
             return null;
         }
         KernelWorkload workload = model.workload();
         comparedCalls++;
-        progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), 0, 0);
+        progress.at(workload.name() + ", " + Phrases.count(comparedCalls, "call"), /* steps= */ 0, /* max= */ 0);
         Program program = new Program(workload.start().setup(), node.calls()).then(List.of(call));
         List<AbstractPage> observed;
         try {
-            observed = without(node.ignored(), linux.after(workload, program.calls()));
+            observed = withoutFlags(node.ignored(), linux.after(workload, program.calls()));
         } catch (PageSource.KernelFailure failure) {
             addMismatch(Mismatch.ofFailure(program, String.valueOf(failure.getMessage())));
             return null;
@@ -284,6 +299,7 @@ public final class Conformance {
         Set<PlanLimit> limits = ends.limits();
         limits.addAll(node.limits());
         if (agreeing == null) {
+            // No result of the model shows the pages that Linux has.
             Mismatch mismatch = Mismatch.closest(
                     program,
                     workload.addresses(),
@@ -295,14 +311,15 @@ public final class Conformance {
             // If only minor flags differ, go on, and ignore them from here on.
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
-            List<AbstractPage> masked = without(ignored, observed);
+            List<AbstractPage> masked = withoutFlags(ignored, observed);
             Set<WorkloadModel.State> nearlyAgreeing = resultsByPages(model, ends, ignored).get(masked);
             return nearlyAgreeing == null
                     ? null
                     : new Node(program.calls(), memory, masked, nearlyAgreeing, ignored, limits);
         }
         // Record the arrows that the call must have taken. A call that has changed no page is no evidence for any.
-        if (!without(DIRTY, observed).equals(without(DIRTY, node.pages()))) {
+        boolean hasChangedPage = !withoutFlags(DIRTY, observed).equals(withoutFlags(DIRTY, node.pages()));
+        if (hasChangedPage) {
             for (Sighting sighting : ends.surelyTaken(agreeing)) {
                 sightings.merge(sighting, program, SHORTER);
             }
@@ -321,7 +338,7 @@ public final class Conformance {
             WorkloadModel model, WorkloadModel.Ends ends, Set<Flag> ignored) {
         Map<List<AbstractPage>, Set<WorkloadModel.State>> results = new LinkedHashMap<>();
         for (WorkloadModel.State state : ends.arrows().keySet()) {
-            results.computeIfAbsent(without(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
+            results.computeIfAbsent(withoutFlags(ignored, model.pages(state)), unused -> new LinkedHashSet<>())
                     .add(state);
         }
         return results;
@@ -331,7 +348,7 @@ public final class Conformance {
      * Returns pages without some flags, for comparing them. Also clears {@code PG_dirty} of an anonymous folio outside
      * the swap cache: reclaim writes such a folio in any case, so the flag makes no difference.
      */
-    private static List<AbstractPage> without(Set<Flag> flags, List<AbstractPage> pages) {
+    private static List<AbstractPage> withoutFlags(Set<Flag> flags, List<AbstractPage> pages) {
         List<AbstractPage> masked = new ArrayList<>();
         for (AbstractPage page : pages) {
             boolean alwaysWritten = page.folio() == AbstractPage.Backing.ANON && !page.has(Flag.SWAP_CACHE);

@@ -23,7 +23,8 @@ import java.util.stream.Stream;
  * <p>Three arguments of a call depend on the exact build: {@code delay} and {@code resume}, which place the thread
  * switches of a race or a signal and count instructions, and {@code fail-nth}, which makes the call's n-th allocation
  * fail. Any patch can shift the window of a race or add an allocation, so that the recorded values miss. A
- * <i>variant</i> is the same finding with other values.
+ * {@link Finding} is a failure with its programs, and a <i>variant</i> is the same finding with other values. Calls
+ * have an {@code index} from 0 here, whereas a {@link Trace} numbers them from 1.
  *
  * <p>Budgets are in the unit of {@link Runner#cost()}. The streams of variants are lazy: they end once their consumer
  * has spent the budget on running them.
@@ -38,6 +39,7 @@ public final class Timing {
      */
     private static final int NEAR_DELAYS = 16;
 
+    /** The distance of the nearest delay from the recorded one, in instructions. */
     private static final int NEAR_STEP = 4;
 
     /**
@@ -77,6 +79,7 @@ public final class Timing {
     /** Replays a finding, and tries no other timings if its last program runs none of the {@code wanted} code. */
     public static Replay replay(Runner runner, Finding finding, Code wanted) {
         List<Finding> found = new ArrayList<>();
+        // The programs that run before the failing one may have failures of their own.
         for (int i = 0; i < finding.earlier().size(); i++) {
             Finding part = finding.through(i);
             collectNewFailures(part, runner.run(part.earlier(), part.program(), /* profile= */ false), found);
@@ -85,7 +88,8 @@ public final class Timing {
         boolean reachesCode =
                 wanted.isEmpty() || !exact.trace().code().within(wanted).isEmpty();
         long variants = 0;
-        if (!collectNewFailures(finding, exact, found) && !exact.crashed() && reachesCode) {
+        boolean reproduces = collectNewFailures(finding, exact, found);
+        if (!reproduces && !exact.crashed() && reachesCode) {
             // Run variants until one shows the recorded failure, and count those before it.
             long misses = variants(runner, finding, BUDGET)
                     .takeWhile(variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
@@ -138,6 +142,7 @@ public final class Timing {
                 .defined();
     }
 
+    /** Whether a call has one of the three arguments that depend on the build. */
     private static boolean isTimed(Call call) {
         return call.has(Arg.FAIL_NTH) || call.has(Arg.DELAY) || call.has(Arg.RESUME);
     }
@@ -149,8 +154,10 @@ public final class Timing {
      */
     public static Stream<Finding> variants(Runner runner, Finding finding, int budget) {
         long limit = runner.cost() + budget;
+        // Each group of variants is made only when it is reached, since making one takes runs of the kernel.
         List<Supplier<Stream<Finding>>> groups = new ArrayList<>();
         for (int program = finding.earlier().size(); program >= 0; program--) {
+            // Cut the finding off after this program. "startingWith" puts a changed part back into the whole.
             Finding part = finding.through(program);
             for (int call = part.program().calls().size() - 1; call >= 0; call--) {
                 int index = call;
@@ -175,11 +182,11 @@ public final class Timing {
                         .forEach(variants::add);
             }
             if (call.has(Arg.DELAY) && call.type() != CallType.SLEEP) {
-                int[] points = profile(runner, finding, index).points(index + 1).stream()
+                int[] lockDrops = profile(runner, finding, index).points(index + 1).stream()
                         .mapToInt(Trace.Point::delay)
                         .filter(delay -> delay >= 0 && delay <= Arg.DELAY.max())
                         .toArray();
-                withEachValue(finding, index, Arg.DELAY, neighbours(call.get(Arg.DELAY), points))
+                withEachValue(finding, index, Arg.DELAY, neighbours(call.get(Arg.DELAY), lockDrops))
                         .forEach(variants::add);
             }
         }
@@ -225,9 +232,9 @@ public final class Timing {
         return variants.stream();
     }
 
-    /** 0, 1, -1, 2, -2 and so on. */
+    /** Returns 0, 1, -1, 2, -2 and so on, up to {@code max} and {@code -max}. */
     private static IntStream outwards(int max) {
-        return IntStream.rangeClosed(1, 2 * max + 1).map(i -> i % 2 == 0 ? i / 2 : -(i / 2));
+        return IntStream.concat(IntStream.of(0), IntStream.rangeClosed(1, max).flatMap(i -> IntStream.of(i, -i)));
     }
 
     /** Adds to an argument within its bounds, if the call has that argument. */
@@ -239,10 +246,15 @@ public final class Timing {
     public static Stream<Finding> allocations(Runner runner, Finding finding) {
         return IntStream.rangeClosed(0, finding.earlier().size())
                 .mapToObj(finding::through)
-                .flatMap(part -> IntStream.range(0, part.program().calls().size())
-                        .boxed()
-                        .flatMap(i -> allocations(runner, part, i)))
+                .flatMap(part -> allocationsOfLastProgram(runner, part))
                 .map(finding::startingWith);
+    }
+
+    /** The variants in which another allocation fails, for each call of a finding's last program in turn. */
+    private static Stream<Finding> allocationsOfLastProgram(Runner runner, Finding finding) {
+        return IntStream.range(0, finding.program().calls().size())
+                .boxed()
+                .flatMap(index -> allocations(runner, finding, index));
     }
 
     /** The variants in which each allocation of the call at {@code index} fails in turn; none if it has no fail-nth. */
@@ -285,7 +297,9 @@ public final class Timing {
         Trace trace = profile(runner, finding, index);
         Trace.Completion alone = trace.completion(index + 1);
         int recorded = call.get(Arg.DELAY);
-        long duration = Math.max(2L * recorded, alone == null ? 0 : alone.end() - alone.start());
+        long undisturbedDuration = alone == null ? 0 : alone.end() - alone.start();
+        // Cover the whole call, and at least twice the recorded delay.
+        long duration = Math.max(2L * recorded, undisturbedDuration);
         long span = Math.min(Arg.DELAY.max(), duration);
         IntStream atLockDrops = trace.points(index + 1).stream().mapToInt(Trace.Point::delay);
         IntStream evenlySpread = IntStream.range(0, EVEN_DELAYS).map(i -> (int) (span * i / EVEN_DELAYS));
@@ -303,6 +317,7 @@ public final class Timing {
                 .trace();
     }
 
+    /** The times on both sides of one, at growing distances: +4, -4, +16, -16, +36 and so on. */
     private static IntStream timesAround(int time) {
         return IntStream.rangeClosed(1, NEAR_DELAYS).map(i -> NEAR_STEP * i * i).flatMap(distance -> IntStream.of(time + distance, time - distance));
     }

@@ -61,6 +61,15 @@ public final class CReproducer {
     /** The memory of each NUMA node in the suggested QEMU command. */
     private static final int NODE_MEGABYTES = 192;
 
+    /** The page size that a reproducer for the model assumes. */
+    private static final int MODEL_PAGE_SIZE = 4096;
+
+    /** Matches the next line of a wrapped text as group 1: up to 69 characters before a space, or one longer word. */
+    private static final String NEXT_LINE = "(.{1,69}|\\S+)(?: +|$)";
+
+    /** Matches a character that may not appear in the test's name, which becomes a C string. */
+    private static final String UNSAFE_IN_NAME = "[^\\w :.-]";
+
     /** The longest name of a test. */
     private static final int MAX_NAME_LENGTH = 60;
 
@@ -70,10 +79,12 @@ public final class CReproducer {
     /**
      * The contents of a reproducer's tables.
      *
-     * @param counters the rows of the leak counters to watch
+     * @param checks the values that the calls must observe
+     * @param counters the C rows of the leak counters to watch, such as the number of objects in a slab cache
      * @param blindSpot why the failure may be there although no check fails, or empty
      * @param dies whether the failure is the death of a process
      * @param endsEarly whether the failure is that the program does not complete
+     * @param settings the files that the user has set with {@code --set}
      */
     private record Test(
             String name,
@@ -95,14 +106,14 @@ public final class CReproducer {
     public static String of(KernelCex cex) {
         Program program = cex.finding().program();
         Failure failure = cex.finding().failure();
-        Violation.Mismatch value = failure.mismatch();
+        Violation.Mismatch wrongValue = failure.mismatch();
         List<ReproducerCheck> checks =
-                value == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), value));
+                wrongValue == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), wrongValue));
         String counter = failure.source() == Failure.Source.LEAK ? leakCounterRow(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = blindSpot(cex.finding(), cex.pageSize());
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
-        if (value != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
+        if (wrongValue != null && (program.uses(Arg.RACE) || program.uses(Arg.FAIL_NTH))) {
             notes.add(
                     "The check holds for what earlier calls observed in the recorded run. If a race or a failed allocation"
                             + " changes that, the value may be legal: pagetwin linux replay judges the whole run.");
@@ -159,7 +170,7 @@ public final class CReproducer {
     }
 
     /** Returns why the reproducer may miss a breach of these properties, or an empty string if its reads show it. */
-    private static String blindSpot(List<String> broken) {
+    private static String blindSpotOfProperties(List<String> broken) {
         if (broken.stream().anyMatch(READ_PROPERTIES::contains)) {
             return "";
         }
@@ -176,21 +187,21 @@ public final class CReproducer {
      * @throws Untranslatable if user space cannot cause a step, or the program would expose another owner's memory
      */
     public static String of(Counterexample cex) throws Untranslatable {
-        if (cex.divergence().leaksInformation()
-                || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
-                || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance)) {
+        if (couldExposeOtherOwner(cex)) {
             throw new Untranslatable("it could expose another owner's data or tags");
         }
-        Capabilities kernel = new Capabilities("", 4096, Map.of(), /* countsSlabs= */ true);
+        // A kernel without a name that lacks no feature.
+        Capabilities kernel = new Capabilities("", MODEL_PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
         List<String> broken = cex.divergence().broken();
         boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
+        // A leak of the model can be one of saved tags, which come from kmalloc-128, of swap slots, or of pages.
         String counters = leaks
                 ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
                         .map(name -> leakCounterRow(name, kernel.pageSize()))
                         .collect(Collectors.joining())
                 : "";
-        String blindSpot = leaks ? "" : blindSpot(broken);
+        String blindSpot = leaks ? "" : blindSpotOfProperties(broken);
         List<String> notes = new ArrayList<>(List.of(
                 cex.id() + " " + cex.divergence().summary(),
                 "The calls ask the kernel for the model's steps, and then read all data and tags. The kernel may decline"
@@ -208,6 +219,13 @@ public final class CReproducer {
                         /* endsEarly= */ false,
                         List.of()),
                 notes);
+    }
+
+    /** Whether a counterexample shows, or reads with ptrace, the data or tags of another owner. */
+    private static boolean couldExposeOtherOwner(Counterexample cex) {
+        return cex.divergence().leaksInformation()
+                || cex.divergence().differences().stream().anyMatch(Difference::showsForeignValue)
+                || cex.ops().stream().anyMatch(Ptrace.Peek.class::isInstance);
     }
 
     /**
@@ -299,6 +317,7 @@ public final class CReproducer {
                 .toList();
     }
 
+    /** Whether a call needs a file system on a disk: for a mapped file, a swap file or direct I/O. */
     private static boolean usesDisk(Call call) {
         return call.has(Arg.FILE)
                 || call.is(Arg.SWAP, "file")
@@ -307,11 +326,12 @@ public final class CReproducer {
 
     /** Wraps a text at 69 columns. A longer word stays whole, since it may be part of a command. */
     private static List<String> wrap(String text) {
-        return text.replaceAll("(.{1,69}|\\S+)(?: +|$)", "$1\n").lines().toList();
+        return text.replaceAll(NEXT_LINE, "$1\n").lines().toList();
     }
 
+    /** The generated part of the C file. reproducer.h declares the structures. */
     private static String tables(Test test) {
-        String name = test.name().replaceAll("[^\\w :.-]", "_");
+        String name = test.name().replaceAll(UNSAFE_IN_NAME, "_");
         return """
 
                 static struct test test = {
@@ -379,7 +399,8 @@ public final class CReproducer {
 
     /** The C for an argument's value: a number, or a constant such as {@code ARG_SWAP_LOOP} if the value has a name. */
     private static String cConstant(Arg arg, int value) {
-        return arg.words().isEmpty() || arg.words().contains("yes")
+        boolean isNumberOrFlag = arg.words().isEmpty() || arg.words().contains("yes");
+        return isNumberOrFlag
                 ? Integer.toString(value)
                 : "ARG_" + arg + "_" + arg.text(value).replaceAll("\\W", "_").toUpperCase(Locale.ROOT);
     }
@@ -401,10 +422,12 @@ public final class CReproducer {
                 .collect(Collectors.joining());
     }
 
+    /** The names of the common errnos as C strings, separated by commas. */
     private static String errnoNames() {
         return Errno.common().stream().map(error -> '"' + error + '"').collect(Collectors.joining(", "));
     }
 
+    /** Returns why the reproducer may miss a leak, or an empty string if it can watch the counter. */
     private static String blindSpotOfLeak(Failure leak, int pageSize) {
         LeakCounter counter = LeakCounter.named(leak.subject(), pageSize).orElse(null);
         if (counter == null) {

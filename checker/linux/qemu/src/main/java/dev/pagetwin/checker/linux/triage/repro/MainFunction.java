@@ -24,6 +24,9 @@ import java.util.stream.Collectors;
  * Writes the body of {@code main()} for a {@link ShortReproducer}: the settings, one statement for each call, and a
  * check of the one wrong value. {@link CTemplates} has the C for each call.
  *
+ * <p>A <i>granule</i> is the part of a page that has one memory tag. The <i>executor</i> is our program in the guest,
+ * which has made the calls in the recorded run.
+ *
  * <p>The generated code uses these helpers of {@code helpers.txt}:
  *
  * <ul>
@@ -49,13 +52,20 @@ final class MainFunction {
     private static final String TAKES_TAGGED_POINTER =
             "madvise.*|collapse|ksm|m(un)?lock|munmap|mprotect|mremap|migrate|inspect|vmsplice";
 
+    /** With larger pages, the program's granules are spread out over the page; see {@code GRANULE} in helpers.txt. */
     private static final int SMALLEST_PAGE_SIZE = 4096;
 
+    /** Matches a character that may not appear in the test's name, which becomes a C string. */
+    private static final String UNSAFE_IN_NAME = "[^\\w :.-]";
+
+    /** The counterexample: the failure, its program, and the settings of the kernel. */
     private final KernelCex cex;
     private final Program program;
 
     /** The statements so far. */
     private final List<String> lines = new ArrayList<>();
+
+    /** The prefix of each added line: a tab inside the block of a process, and else empty. */
     private String indent = "";
 
     /** Whether the call whose result is checked has an injected failure, which must be turned off after it. */
@@ -225,14 +235,17 @@ final class MainFunction {
 
     /** Adds the sysfs writes that change the enabled THP sizes to those of a call. */
     private void addThpSettings(Call wanted) {
+        // A PMD maps as many pages as one page table has entries, and an entry has the size of a long.
         int pmdOrder = Integer.numberOfTrailingZeros(cex.pageSize() / Long.BYTES);
         for (int order = 1; order <= pmdOrder; order++) {
             boolean on = enablesOrder(wanted, order);
             if (on == enablesOrder(currentThp, order)) {
                 continue;
             }
-            String directory = "/sys/kernel/mm/transparent_hugepage/"
-                    + (order == pmdOrder ? "" : "hugepages-" + (cex.pageSize() / 1024 << order) + "kB/");
+            // The PMD size has its files in the main directory, and each smaller size in a subdirectory.
+            int kilobytes = (cex.pageSize() / 1024) << order;
+            String directory =
+                    "/sys/kernel/mm/transparent_hugepage/" + (order == pmdOrder ? "" : "hugepages-" + kilobytes + "kB/");
             // Anonymous memory has no folios of order 1.
             if (order > 1) {
                 String off = order == pmdOrder ? "madvise" : "never";
@@ -253,8 +266,9 @@ final class MainFunction {
         }
     }
 
+    /** Whether a setup or a THP call enables folios of an order. It names one order, and may add all smaller ones. */
     private static boolean enablesOrder(Call call, int order) {
-        return order == call.get(Arg.ORDER) || call.has(Arg.SMALLER) && order < call.get(Arg.ORDER);
+        return order == call.get(Arg.ORDER) || (call.has(Arg.SMALLER) && order < call.get(Arg.ORDER));
     }
 
     /**
@@ -293,6 +307,7 @@ final class MainFunction {
         if (wrong.kind() == Kind.WRONG_VMLCK) {
             addVerdictForValues(expression(call), "locked pages", wrong.allowed());
         } else if (wrong.kind() == Kind.WRONG_RESULT && (wrong.found() < 0 || expected < 0)) {
+            // A negative result is an errno. The results in the next two cases are numbers of pages.
             addVerdict(
                     "ERROR_OF(" + expression(call) + ")", "errno", errnoName(expected), "value != " + errnoName(wrong.found()));
         } else if (wrong.kind() == Kind.WRONG_RESULT && wrong.found() < expected) {
@@ -331,6 +346,7 @@ final class MainFunction {
 
     /** Adds an access that has wrongly faulted or not faulted, and its check. */
     private void addFaultCheck(Call access, Mismatch wrong) throws NoShortForm {
+        // The mismatch records each fault by its ordinal.
         Fault found = Fault.values()[(int) wrong.found()];
         if (INSTRUCTIONS.contains(access.type())) {
             Fault expected = Fault.values()[wrong.allowed().get(0).intValue()];
@@ -345,6 +361,7 @@ final class MainFunction {
         }
     }
 
+    /** The C name of the errno in a result, such as {@code EINVAL}; "0" for a success. */
     private static String errnoName(long result) {
         return result < 0 ? Errno.text(result).replace("-", "") : "0";
     }
@@ -360,7 +377,8 @@ final class MainFunction {
     /** Adds the last statements, which pass if {@code code} gives one of the allowed values. */
     private void addVerdictForValues(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        addVerdict(code, label, values, "value == " + values.replace(" or ", " || value == "));
+        String isAllowed = "value == " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" || value == "));
+        addVerdict(code, label, values, isAllowed);
     }
 
     /**
@@ -403,36 +421,49 @@ final class MainFunction {
     Map<String, Object> values(Call call) {
         Map<String, Object> values = new HashMap<>();
         for (Arg arg : Arg.values()) {
-            values.put(arg.text(), (call.type().takes(arg) ? call : program.setup()).get(arg));
+            // An argument that the call does not take comes from the setup.
+            Call source = call.type().takes(arg) ? call : program.setup();
+            values.put(arg.text(), source.get(arg));
         }
-        // The size of one of the program's pages, which is a huge page with hugetlb.
-        long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        putCallValues(call, values);
+        putProgramValues(values);
+        return values;
+    }
+
+    /** Adds the placeholders for the addresses of a call, and for the value that it stores. */
+    private void putCallValues(Call call, Map<String, Object> values) {
         // {va:a;b} gives a if va is 0, and else b. So this is PAGE(i), or for example PAGE(3 + i).
         String page = tagged(call.has(Arg.LEN) ? "PAGE({va:;{va} + }i)" : "PAGE({va})", call.get(Arg.VA_TAG));
         String granule = call.has(Arg.GRANULES) ? "g" : "{granule}";
+        boolean namesGranule = call.has(Arg.GRANULE) || call.has(Arg.GRANULES);
+        String rangeStart = tagged("PAGE({va})", rangeTag(call));
 
-        
-        // Addresses and stored values.
-        values.put("pointer", tagged("PAGE({va})", rangeTag(call)));
-        values.put("range", tagged("PAGE({va})", rangeTag(call)) + ", {len} * SIZE");
+        values.put("pointer", rangeStart);
+        values.put("range", rangeStart + ", {len} * SIZE");
         values.put("target", tagged("PAGE({to})", call.get(Arg.TO_TAG)));
-        values.put("at", call.has(Arg.GRANULE) || call.has(Arg.GRANULES) ? page + " + GRANULE(" + granule + ")" : page);
+        values.put("at", namesGranule ? page + " + GRANULE(" + granule + ")" : page);
         values.put("value", storedValue(call, granule));
+        // Whether an mremap moves its range, or only resizes it.
         values.put("moves", call.get(Arg.TO) == call.va() ? 0 : 1);
-        
-        // Facts about the whole program, for helpers.txt. A flag is 0 or 1.
-        values.put("name", cex.finding().failure().title().replaceAll("[^\\w :.-]", "_"));
+    }
+
+    /** Adds the placeholders that describe the whole program, for helpers.txt. A flag is 0 or 1. */
+    private void putProgramValues(Map<String, Object> values) {
+        // The size of one of the program's pages, which is a huge page with hugetlb.
+        long unit = (long) cex.pageSize() << program.setup().get(Arg.HUGETLB);
+        // The hugetlb pool needs pages for the file, and for a copy and a reservation in each process.
+        int processes = Arg.MM.words().size();
+        int poolPages = (2 * processes + 1) * program.setup().get(Arg.PAGES);
+
+        values.put("name", cex.finding().failure().title().replaceAll(UNSAFE_IN_NAME, "_"));
         values.put("page-size", cex.pageSize());
         values.put("unit", unit);
         values.put("unit-kb", unit / 1024);
         values.put("spread", unit > SMALLEST_PAGE_SIZE ? 1 : 0);
-        // The huge pages for the file, and for a copy and a reservation in each process.
-        values.put(
-                "pool-size", (2 * Arg.MM.words().size() + 1) * program.setup().get(Arg.PAGES));
+        values.put("pool-size", poolPages);
         values.put("copied", Content.COPIED);
         values.put("noise", Content.NOISE);
         values.put("noisy", program.calls().stream().anyMatch(MainFunction::storesNoise) ? 1 : 0);
-        return values;
     }
 
     /** Whether a call may store data that stands for pseudo-random bytes; see {@link Content#NOISE}. */
@@ -449,6 +480,7 @@ final class MainFunction {
         return program.uses(Arg.TAGGED) && takesTag && !call.has(Arg.VA_TAG) ? 1 : call.get(Arg.VA_TAG);
     }
 
+    /** Wraps the C expression for an address so that the pointer carries a tag, unless the tag is 0. */
     private static String tagged(String address, int tag) {
         return tag == 0 ? address : "TAGGED(" + address + ", " + tag + ")";
     }
@@ -462,11 +494,14 @@ final class MainFunction {
         }
         if (call.is(Arg.VARY, "by-granule")) {
             terms.add(granule);
+            // The second term keeps the pattern from repeating every 16 granules.
             terms.add(granule + " / " + Content.TAGS);
         }
         if (terms.size() == 1) {
             return terms.get(0);
         }
-        return "(" + String.join(" + ", terms) + ") % " + (tags ? Content.TAGS : Content.TORN);
+        // Data stays below TORN, which is a reserved value.
+        int modulus = tags ? Content.TAGS : Content.TORN;
+        return "(" + String.join(" + ", terms) + ") % " + modulus;
     }
 }
