@@ -255,7 +255,7 @@ public final class KernelView {
         return k.frames.refcount(pfn);
     }
 
-    /** {@code _mapcount}, from 0. */
+    /** The number of PTEs that map the page. Unlike Linux's {@code _mapcount}, it starts at 0. */
     public int mapcount(@PfnNo int pfn) {
         return k.frames.mapcount(pfn);
     }
@@ -266,7 +266,7 @@ public final class KernelView {
         return k.swap.state(slot);
     }
 
-    /** The count of {@code swap_map}. */
+    /** The slot's swap count: the number of swap entries that refer to it. */
     public int users(@SlotNo int slot) {
         return k.swap.count(slot);
     }

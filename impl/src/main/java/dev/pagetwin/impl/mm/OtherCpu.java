@@ -45,10 +45,16 @@ public final class OtherCpu {
     }
 
     private final PageTables tables;
+
+    /** The number of PTEs in a contpte block, a power of two. */
     private final int contPtes;
+
+    // What the other CPU does, and to which page.
     private final RacingAccess access;
     private final int mm;
     private final @VpnNo int va;
+
+    /** Whether the moment is before a write of a PTE. Otherwise it is before a read. */
     private final boolean beforeWrite;
 
     /** The reads or writes that are left until the moment; 0 once it has come. */
@@ -60,7 +66,9 @@ public final class OtherCpu {
     /** Whether the step has replaced the PTE with a PMD mapping. */
     private boolean pmdMapped;
 
+    /** The step that is being raced, which returns its result code. */
     private LongSupplier step = () -> 0;
+
     private long result;
 
     /** @param number the number of the read or write before which the access comes, from 1 */
@@ -109,13 +117,15 @@ public final class OtherCpu {
         if (readerBudget > 0 && --readerBudget == 0) {
             throw new ReaderWaits();
         }
-        if (!beforeWrite && (access == RacingAccess.GUP || (readMm == mm && readVa == va))) {
+        boolean isRelevant = access == RacingAccess.GUP || (readMm == mm && readVa == va);
+        if (!beforeWrite && isRelevant) {
             countDown();
         }
     }
 
     /** Called before each write of a PTE by the step. */
     void beforeWrite(int writtenMm, int writtenVa) {
+        // Two addresses of one block differ only in their low bits.
         boolean inSameBlock = (writtenVa ^ va) < contPtes;
         boolean isRelevant = access == RacingAccess.GUP ? inSameBlock : writtenVa == va;
         if (writtenMm == mm && isRelevant) {
@@ -132,6 +142,7 @@ public final class OtherCpu {
         }
     }
 
+    /** Runs the inner party of the race: the load or store, the step, or the lockless reader. */
     private void runAtMoment() {
         if (access != RacingAccess.GUP) {
             markPte();
@@ -150,6 +161,7 @@ public final class OtherCpu {
         return access == RacingAccess.STORE ? PteCodec.hardwareDirty(pte) : PteCodec.mkYoung(pte);
     }
 
+    /** Makes the PTE young or dirty, as hardware does for the access, and tells the listener. */
     private void markPte() {
         int index = tables.index(mm, va);
         long pte = updated(tables.words()[index], access);
@@ -167,6 +179,7 @@ public final class OtherCpu {
         pmdMapped |= writtenMm == mm && writtenVa == va;
     }
 
+    /** Runs the lockless reader while the step is suspended, and cuts it off if it spins. */
     private void readInsideStep() {
         // An attempt reads the PTE and its block. The factor 2 is a margin.
         readerBudget = READER_ATTEMPTS * 2 * (contPtes + 1);

@@ -36,6 +36,8 @@ final class FrameWords {
     static final int MAPCOUNT_SHIFT = 28;
     static final long ONE_REFERENCE = 1L << REFCOUNT_SHIFT;
     static final long ONE_MAPPING = 1L << MAPCOUNT_SHIFT;
+
+    // The masks and positions of the fields in the table above.
     static final long FLAGS = 0xff;
     static final int ORDER_SHIFT = 8;
     static final long ORDER = 0xfL << ORDER_SHIFT;
@@ -71,7 +73,11 @@ final class FrameWords {
     }
 
     void setOrder(int pfn, int value) {
-        largeFrames += (value == 0 ? 0 : 1) - (order(pfn) == 0 ? 0 : 1);
+        boolean wasLarge = order(pfn) != 0;
+        boolean becomesLarge = value != 0;
+        if (wasLarge != becomesLarge) {
+            largeFrames += becomesLarge ? 1 : -1;
+        }
         words[pfn] = (words[pfn] & ~ORDER) | ((long) value << ORDER_SHIFT);
     }
 
@@ -119,9 +125,14 @@ final class FrameWords {
         return countShift == REFCOUNT_SHIFT ? overflowedRefcounts : overflowedMapcounts;
     }
 
+    /** The raw field of a count in a word: the count itself, or {@link #OVERFLOWED}. */
+    private static int countField(long word, int countShift) {
+        return (int) (word >>> countShift) & OVERFLOWED;
+    }
+
     int count(int pfn, int countShift) {
-        int n = (int) (words[pfn] >>> countShift) & OVERFLOWED;
-        return n == OVERFLOWED ? overflowMap(countShift).get(pfn) : n;
+        int field = countField(words[pfn], countShift);
+        return field == OVERFLOWED ? overflowMap(countShift).get(pfn) : field;
     }
 
     void setCount(int pfn, int countShift, int value) {
@@ -139,9 +150,9 @@ final class FrameWords {
 
     /** Adds to a count and returns the new value. */
     int add(int pfn, int countShift, int delta) {
-        int n = (int) (words[pfn] >>> countShift) & OVERFLOWED;
-        int sum = n + delta;
-        if (n == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
+        int field = countField(words[pfn], countShift);
+        int sum = field + delta;
+        if (field == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
             sum = count(pfn, countShift) + delta;
             setCount(pfn, countShift, sum);
         } else {
@@ -152,7 +163,7 @@ final class FrameWords {
 
     /** Whether both counts can be incremented without using the overflow maps. */
     static boolean countsFitInline(long word) {
-        return (word >>> REFCOUNT_SHIFT & OVERFLOWED) < OVERFLOWED - 1 && (word >>> MAPCOUNT_SHIFT & OVERFLOWED) < OVERFLOWED - 1;
+        return countField(word, REFCOUNT_SHIFT) < OVERFLOWED - 1 && countField(word, MAPCOUNT_SHIFT) < OVERFLOWED - 1;
     }
 
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
@@ -202,6 +213,6 @@ final class FrameWords {
     }
 
     private boolean hasOverflowed(int pfn, int countShift) {
-        return ((words[pfn] >>> countShift) & OVERFLOWED) == OVERFLOWED;
+        return countField(words[pfn], countShift) == OVERFLOWED;
     }
 }

@@ -97,6 +97,7 @@ public final class SwapMap {
         return used[device] == geometry.slotsPerDevice();
     }
 
+    /** Sets a slot's byte in {@link #inSlotCache} to 0 or 1, and updates its device's counter. */
     private void putInSlotCache(@SlotNo int slot, int value) {
         slotCacheCounts[geometry.swapDeviceOf(slot)] += value - inSlotCache[slot];
         inSlotCache[slot] = (byte) value;
@@ -109,10 +110,11 @@ public final class SwapMap {
 
     /** Writes a {@code swap_map} byte and updates the usage counter. */
     private void put(@SlotNo int slot, int value) {
-        int was = map[slot];
+        boolean wasFree = map[slot] == 0;
+        boolean becomesFree = value == 0;
         map[slot] = (byte) value;
-        if (was == 0 || value == 0) {
-            used[geometry.swapDeviceOf(slot)] += (value == 0 ? 0 : 1) - (was == 0 ? 0 : 1);
+        if (wasFree != becomesFree) {
+            used[geometry.swapDeviceOf(slot)] += becomesFree ? -1 : 1;
         }
     }
 

@@ -96,6 +96,7 @@ final class FailureInvariants {
         return m.mappingsOfFolio(page) > 0 || isHeld(m, page);
     }
 
+    /** Whether a PTE of the {@code len} pages from {@code first} maps a held folio. */
     private static boolean mapsHeldPage(Machine m, MmId mm, Va first, int len) {
         return m.alive(mm)
                 && m.bounds().vaIds().stream()
@@ -147,6 +148,7 @@ final class FailureInvariants {
         }
     }
 
+    /** Whether the injected failure hits one of the first {@code allocations} allocations. */
     private static boolean failsWithin(Op.Alloc failing, int allocations) {
         return failing.nth() >= 1 && failing.nth() <= allocations;
     }
@@ -209,7 +211,8 @@ final class FailureInvariants {
         if (entry == null || (!fault.bypass() && !Objects.equals(fault.slot(), m.slotOf(page)))) {
             return false;
         }
-        for (Pfn subpage : m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page)) {
+        List<Pfn> pagesToMap = m.mappingsOfFolio(page) == 0 ? m.pagesOf(page) : List.of(page);
+        for (Pfn subpage : pagesToMap) {
             int distance = subpage.index() - page.index();
             int index = fault.va().index() + distance;
             if (index < 0 || index >= m.bounds().vas()) {

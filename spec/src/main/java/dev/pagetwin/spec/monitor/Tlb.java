@@ -23,6 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>A complete flush ({@code DSB}, {@code TLBI}, {@code DSB}) retires that translation.
  *   <li>Until then, it is a violation to install a conflicting entry, to reuse the frame, or to return to user space.
  * </ol>
+ *
+ * <p>A {@link Descriptor} is a valid page table entry, an ASID identifies an address space, and a {@link Breach} is a
+ * violation of a rule. An {@link Exemption} is a departure from a rule that the checks can be told to accept.
  */
 final class Tlb {
 
@@ -39,8 +42,12 @@ final class Tlb {
     /** The threads that have ever returned to user space. All others are taken for kernel threads. */
     private final Set<Long> userThreads = new HashSet<>();
 
+    /** The violations that are reported only if a later event confirms them. */
     private final SuspectedBreaches suspects;
+
     private final DirtyBitChecks dirtyBits;
+
+    /** Checks the system calls that take access away, such as munmap. */
     private final RevokingCalls revokingCalls;
 
     Tlb(MmuChecks checks, int bbmLevel) {
@@ -92,9 +99,8 @@ final class Tlb {
         if (now != null) {
             List<StaleTranslation> near = staleNear(store.entry());
             for (StaleTranslation stale : near) {
-                if (!stale.restored
-                        && stale.store != store
-                        && stale.store.entry().equals(store.entry())) {
+                boolean isEarlierValueOfEntry = stale.store != store && stale.store.entry().equals(store.entry());
+                if (!stale.restored && isEarlierValueOfEntry) {
                     noteNewEntry(stale, store, now);
                 }
             }
@@ -110,6 +116,7 @@ final class Tlb {
         return space == null ? List.of() : space.near(entry);
     }
 
+    /** Handles a change of an invalid entry, such as a swap entry, whose old translation may still be in a TLB. */
     private void changePlaceholder(MmuEvent.Placeholder change) {
         for (StaleTranslation stale : staleNear(change.entry())) {
             if (stale.store.now() == null && stale.store.entry().equals(change.entry())) {
@@ -208,6 +215,7 @@ final class Tlb {
         return stale.store.entry().asid() == returned.asid() && isOfKernelThread ? stale.idle : null;
     }
 
+    /** Forgets the stale translations that pass the test, and the address spaces that then have none. */
     private void retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
         if (!staleByAsid.isEmpty()) {
             staleByAsid.values().removeIf(space -> space.retire(event, isRetired));

@@ -205,7 +205,6 @@ final class FeatureTable {
         return present;
     }
 
-    /** The items of all rules with this key that apply. */
     private List<String> items(String key, Set<String> present) {
         return rules.stream()
                 .filter(rule -> rule.key().equals(key) && rule.appliesTo(present))

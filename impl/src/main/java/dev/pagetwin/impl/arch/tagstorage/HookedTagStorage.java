@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Dynamic tag storage under a design's {@link TagStorageHooks}. The design takes and releases blocks through the
+ * Dynamic tag storage under the {@link TagStorageHooks} of a <em>design</em>, a user's own mechanism that is under
+ * test. {@link TagStorage} explains blocks and their users. To <em>clean</em> a block is to discard its cached data.
+ *
+ * <p>The design takes and releases blocks through the
  * {@link TagStorageEnv} from {@link #newEnv}, and {@link #taken} records which it holds. The superclass still counts
  * the pages with tags in each block. Those counts say which blocks the design must hold, and which it has leaked.
  */
@@ -25,7 +28,7 @@ public final class HookedTagStorage extends TagStorage {
     private final TagStorageHooks design;
 
     /** Whether the design overrides {@link TagStorageHooks#reclaim}, and so may keep idle blocks until it is asked. */
-    private final boolean reclaims;
+    private final boolean hasReclaimHook;
 
     /** 1 at the first frame of each block that the design has taken. */
     private final byte[] taken;
@@ -39,7 +42,7 @@ public final class HookedTagStorage extends TagStorage {
         super(geometry, policy, frames);
         this.geometry = geometry;
         this.design = design;
-        this.reclaims = Stream.of(designClass.getMethods())
+        this.hasReclaimHook = Stream.of(designClass.getMethods())
                 .anyMatch(method ->
                         method.getName().equals("reclaim") && method.getDeclaringClass() != TagStorageHooks.class);
         this.taken = new byte[geometry.frames()];
@@ -92,7 +95,7 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
-        for (int frame = 0; reclaims && frame < taken.length; frame++) {
+        for (int frame = 0; hasReclaimHook && frame < taken.length; frame++) {
             int block = Ids.pfn(frame);
             if (taken[block] != 0 && super.users(block) == 0) {
                 design.reclaim(block);
@@ -126,7 +129,7 @@ public final class HookedTagStorage extends TagStorage {
         for (int block = 0; block < taken.length; block++) {
             // A design with the reclaim hook has leaked a block that it still holds after data has moved in.
             // One without the hook has leaked any block without users, since nothing will ask for it.
-            boolean lost = reclaims
+            boolean lost = hasReclaimHook
                     ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
                     : isDynamic() && super.users(Ids.pfn(block)) == 0;
             if (taken[block] != 0 && lost) {
@@ -147,6 +150,7 @@ public final class HookedTagStorage extends TagStorage {
         in.get(taken);
     }
 
+    /** The services that the design calls. Each checks its argument, so that a wrong call is reported at once. */
     private final class Env implements TagStorageEnv {
         @Override
         public Geometry geometry() {

@@ -239,8 +239,9 @@ public final class Guards {
 
     /** Whether an enabled device of higher priority than the slot's has free slots for a folio of this order. */
     private boolean higherPriorityHasRoom(@SlotNo int slot, int order) {
-        int end = k.geometry.swapDeviceOf(slot);
-        for (int device = 0; device < end; device++) {
+        // A device with a lower number has a higher priority.
+        int ownDevice = k.geometry.swapDeviceOf(slot);
+        for (int device = 0; device < ownDevice; device++) {
             if (k.swap.deviceState(device) == SwapDeviceState.ON
                     && !k.swap.full(device)
                     && deviceHasRoom(device, order)) {

@@ -57,7 +57,7 @@ public final class OpKind {
         return name;
     }
 
-    /** The kernel path that it is a step of: the name's part before the dot. */
+    /** The kernel code path to which the operation belongs, such as {@code reclaim}: its name up to the dot. */
     public String path() {
         return path;
     }
@@ -129,7 +129,7 @@ public final class OpKind {
             if (cached == null) {
                 cached =
                         type.getDeclaredConstructor(args.stream().map(Arg::type).toArray(Class<?>[]::new));
-                // Otherwise each call walks the stack to find its caller.
+                // Skips the access check, which would walk the stack on each call.
                 cached.setAccessible(true);
                 constructor = cached;
             }
