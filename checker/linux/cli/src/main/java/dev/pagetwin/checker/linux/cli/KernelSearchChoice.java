@@ -25,7 +25,7 @@ record KernelSearchChoice(
     /** For a command that runs given files, and has no options for a search. */
     static final KernelSearchChoice NONE = ofExploration(/* verbose= */ false, null, null);
 
-    /** An exploration replays nothing, and goes on after a failure. */
+    /** An exploration replays nothing, and has no option --fail-fast. */
     static KernelSearchChoice ofExploration(boolean verbose, @Nullable Path journal, @Nullable Cluster cluster) {
         return new KernelSearchChoice(
                 List.of(), EnumSet.allOf(Strategy.class), /* failFast= */ false, verbose, journal, cluster);
