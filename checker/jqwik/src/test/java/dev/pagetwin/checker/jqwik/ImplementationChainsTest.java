@@ -82,8 +82,8 @@ class ImplementationChainsTest {
     @Tag("slow")
     @CsvSource({
         "writeAndFree, SAVE",
-        "inOne, RESTORE",
-        "inOne, INVALIDATE",
+        "swapInOne, RESTORE",
+        "swapInOne, INVALIDATE",
         "swapInShared, RESTORE",
         "zapOne, INVALIDATE"
     })
