@@ -13,7 +13,11 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.Arrays;
 import java.util.Set;
 
-/** The fast paths for mprotect and mremap; see {@link PteRuns}. */
+/**
+ * The fast paths of {@link Bulk} for mprotect and mremap. Each handles a <em>run</em> of similar PTEs directly in the
+ * raw PTE array, and returns its length; {@link PteRuns} describes the scheme. It uses a <em>fast loop</em>, which
+ * calls no arch hook, where the design guarantees that the hooks would do nothing. Otherwise it goes one PTE at a time.
+ */
 final class ChangeRuns extends PteRuns {
     /** Whether the hook for moving a PTE does nothing. */
     private final boolean moveIdle;
@@ -46,9 +50,9 @@ final class ChangeRuns extends PteRuns {
                 // The new PTE does not depend on the page, so the pages need not be read.
                 i += countBatched(FastLoop.PROTECT, rewriteAttributes(ptes, at + i, count - i, from, to));
             } else if (canUseFastLoop) {
-                i += countBatched(
-                        FastLoop.PROTECT_BY_PAGE,
-                        rewriteAttributes(ptes, at + i, count - i, from, to, frameWords, FrameWord.requiredBits(exposesTags, makesWritable)));
+                long requiredBits = FrameWord.requiredBits(exposesTags, makesWritable);
+                int rewritten = rewriteAttributes(ptes, at + i, count - i, from, to, frameWords, requiredBits);
+                i += countBatched(FastLoop.PROTECT_BY_PAGE, rewritten);
             }
             // If the attributes are still the same, no fast loop could handle this PTE.
             if (i < count && PteCodec.withoutPfn(ptes[at + i]) == from) {
@@ -120,14 +124,15 @@ final class ChangeRuns extends PteRuns {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
         int count = limitToBlock(to, limitToBlock(from, max));
-        boolean pins = !k.mms.noPins();
+        boolean anyPins = !k.mms.noPins();
         long firstPte = ptes[from];
         boolean swapped = PteCodec.isSwap(firstPte);
         if (!swapped && !isSimplePresent(firstPte)) {
             return 0;
         }
         int i = 0;
-        if (!pins && moveIdle && (swapped || frames.noneLarge())) {
+        if (!anyPins && moveIdle && (swapped || frames.noneLarge())) {
+            // The fast loop: one array copy, as far as the source PTEs are alike and the destination is empty.
             int alike = swapped
                     ? swapRunLength(ptes, from, count, firstPte)
                     : kindRunLength(ptes, from, count, PteCodec.kind(firstPte));
@@ -135,7 +140,7 @@ final class ChangeRuns extends PteRuns {
             System.arraycopy(ptes, from, ptes, to, i);
             Arrays.fill(ptes, from, from + i, PteCodec.NONE);
         }
-        while (i < count && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, pins)) {
+        while (i < count && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, anyPins)) {
             i++;
         }
         tables.changedAll(from, firstPte, PteCodec.NONE, i);
@@ -173,7 +178,7 @@ final class ChangeRuns extends PteRuns {
     /**
      * Moves one PTE. Returns false, changing nothing, if it is not of the run's kind or the destination is populated.
      */
-    private boolean moveOne(int mm, @VpnNo int va, @VpnNo int destination, boolean swapped, boolean pins) {
+    private boolean moveOne(int mm, @VpnNo int va, @VpnNo int destination, boolean swapped, boolean anyPins) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
         long pte = PteCodec.canonical(ptes[from]);
@@ -183,7 +188,7 @@ final class ChangeRuns extends PteRuns {
         }
         ptes[from] = PteCodec.NONE;
         ptes[to] = pte;
-        if (pins) {
+        if (anyPins) {
             k.mms.displacePin(mm, va);
         }
         if (!moveIdle) {

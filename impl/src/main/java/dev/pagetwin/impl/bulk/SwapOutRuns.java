@@ -55,7 +55,7 @@ final class SwapOutRuns extends PteRuns {
                 && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
                 && permitsReclaim(mm)
-                && k.guards.canAllocSlots(slot, 0) == null;
+                && k.guards.canAllocSlots(slot, /* order= */ 0) == null;
         if (!canBatch) {
             return 0;
         }
@@ -66,6 +66,7 @@ final class SwapOutRuns extends PteRuns {
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, Math.min(max, slots)));
         long firstPte = ptes[at];
         int i = 0;
+        // The fast loop stops at a tagged page. That page is swapped out alone, and then the fast loop goes on.
         while (i < count) {
             int swappedOut = swapOutUntagged(ptes, at + i, count - i, frameWords, swap, Ids.slot(slot + i));
             swap.countAllocated(device, swappedOut);
@@ -146,7 +147,7 @@ final class SwapOutRuns extends PteRuns {
         boolean eligible = isSimplePresent(pte)
                 && frames.isPrivate(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
-                && k.guards.canAllocSlots(slot, 0) == null;
+                && k.guards.canAllocSlots(slot, /* order= */ 0) == null;
         if (!eligible) {
             return false;
         }

@@ -41,7 +41,10 @@ final class ContentChanges {
     private final TakenStep step;
     private final Machine before;
     private final Machine after;
+
+    /** The load or store that the step makes, or null. */
     private final @Nullable MemoryAccess access;
+
     private final Checks checks;
 
     private ContentChanges(TakenStep step, Checks checks) {
@@ -97,6 +100,7 @@ final class ContentChanges {
             boolean isEmpty = now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last()));
             checks.expect(isEmpty, id, zap.first());
         } else if (call instanceof Call.Forking fork && !step.failed()) {
+            // The step has passed the addresses up to the fork's next PTE, or all of them if the fork has ended.
             int end = now.call() instanceof Call.Forking rest
                     ? rest.next().index()
                     : after.bounds().vas();
@@ -149,6 +153,7 @@ final class ContentChanges {
         }
     }
 
+    /** Whether the step stores to this address, by a CPU or by DMA. */
     private boolean isWritten(MmId id, Va va) {
         if (step.op() instanceof Dma dma) {
             return Objects.equals(pinnedPage(dma), before.mm(id).page(va));
@@ -208,11 +213,13 @@ final class ContentChanges {
         return pin != null && pin.write() ? pin.page() : null;
     }
 
+    /** The expected content of a private page. It is zero where none is recorded. */
     private Content privateContent(Mm mm, Va va) {
         Content content = mm.ghost().get(va);
         return content == null ? before.zeroContent() : content;
     }
 
+    /** Whether two contents have equal data and tags, even if only one is discardable. */
     private static boolean readsAlike(Content first, Content second) {
         return first.data() == second.data() && first.tags().equals(second.tags());
     }

@@ -71,6 +71,7 @@ final class StructureInvariants {
 
     private StructureInvariants() {}
 
+    /** Whether the folio's frames, and its swap slots if it has any, are aligned to its size. */
     private static boolean isAligned(Machine m, Pfn head, Folio folio) {
         SlotId slot = folio.slot();
         return folio.order() <= m.bounds().order()
@@ -99,6 +100,7 @@ final class StructureInvariants {
         };
     }
 
+    /** Whether khugepaged has locked a PTE of this address space that maps the folio. */
     private static boolean isCollapsing(Machine m, Mm mm, Pfn head) {
         return mm.call() instanceof Call.Collapsing call
                 && mm.ptes().keys().stream()
@@ -107,6 +109,7 @@ final class StructureInvariants {
                                 && m.head(entry.page()).equals(head));
     }
 
+    /** Whether the folio's flags are compatible with each other, and with its place in the shmem file. */
     private static boolean flagsFit(Machine m, Pfn head, Folio folio) {
         // Collapse only reads the page, so it does not wait for the write to end.
         boolean mayBeUnderWriteback = !folio.locked() || folio.lock() == FolioLock.COLLAPSE;
@@ -174,7 +177,8 @@ final class StructureInvariants {
         for (Va va : m.bounds().vaIds()) {
             if (mm.ptes().get(va) instanceof Pte.Present entry) {
                 int head = m.head(entry.page()).index();
-                (entry.age() == AccessFlag.OLD ? withOldPte : withOtherPte).set(head);
+                BitSet foliosOfThisAge = entry.age() == AccessFlag.OLD ? withOldPte : withOtherPte;
+                foliosOfThisAge.set(head);
                 checks.expect(withOldPte.get(head) != withOtherPte.get(head), id, va);
             }
         }
@@ -190,6 +194,7 @@ final class StructureInvariants {
         return m.users(slot) > 0 || (savesAtWriteback && m.mappings(page) > 0);
     }
 
+    /** Checks the three claims of {@code TagStateIsWellFormed} for each page. */
     private static void checkTagState(Machine m, Checks checks) {
         BitSet dirty = ReclaimInvariants.dirtyPages(m);
         m.pages().forEach((id, page) -> {

@@ -100,6 +100,7 @@ final class VmaInvariants {
             Mm old = step.before().mms().get(id);
             Request ownRequest = request != null && request.mm().equals(id) ? request : null;
             if (old != null && step.call(id) instanceof Call.Moving move) {
+                // A step that fails turns the move into its rollback, with source and destination exchanged.
                 Call.Moving rollback =
                         new Call.Moving(move.to(), move.size(), move.from(), move.len(), null, /* back= */ true);
                 checkMove(id, old, now, step.failed() ? rollback : move, checks);
@@ -109,6 +110,10 @@ final class VmaInvariants {
         });
     }
 
+    /**
+     * Checks one address space. {@code old} is null if the step has created it, and {@code request} if no call concerns
+     * it.
+     */
     private static void checkEachPage(MmId id, @Nullable Mm old, Mm now, @Nullable Request request, Checks checks) {
         for (Va va : now.vmas().universe()) {
             Vma oldVma = old == null || now.exiting() ? null : old.vmas().get(va);
@@ -208,7 +213,7 @@ final class VmaInvariants {
         return new Vma(prot, mte, offset, /* locked= */ false, /* dontCopy= */ false, /* wipeOnFork= */ false);
     }
 
-    /** The same VMA, so many pages further on. */
+    /** The attributes that the same VMA has {@code pages} pages further on: only the file offset differs. */
     private static Vma continued(Vma vma, int pages) {
         Offset first = vma.offset();
         Offset offset = first == null ? null : first.plus(pages);

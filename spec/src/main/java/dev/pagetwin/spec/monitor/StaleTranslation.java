@@ -36,7 +36,9 @@ final class StaleTranslation {
     /** Whether its thread has put a swap or migration entry in its place, so that the page's contents live on. */
     boolean contentsKept;
 
-    /** One bit for each CPU whose next TLBI comes after the store, for every walker. */
+    /**
+     * One bit for each CPU that has run the first {@code DSB} since the store, so that its next {@code TLBI} counts.
+     */
     private int cpusPastFirstDsb;
 
     /** What the best flush so far has lacked. */
@@ -59,6 +61,7 @@ final class StaleTranslation {
     /** Applies a {@code TLBI}. The translation stays stale at least until the next barrier. */
     void invalidate(Invalidated tlbi) {
         Shortfall missing = shortfallOf(tlbi);
+        // A later constant of Shortfall is closer to a complete flush.
         if (missing.compareTo(shortfall) > 0) {
             shortfall = missing;
             closestTlbi = tlbi;
@@ -149,6 +152,7 @@ final class StaleTranslation {
                 && allowsRevokedAccess(call);
     }
 
+    /** Whether user space can make an access through this translation that the call forbids. */
     boolean allowsRevokedAccess(MmuEvent.Revoking call) {
         return held.user() && (call.reads() || held.dirty());
     }
@@ -164,8 +168,13 @@ final class StaleTranslation {
 
     /** Whether the old and the new descriptor map the same memory, with different mapping sizes. */
     boolean differsOnlyInSize(Entry entry, Descriptor installed) {
-        return held.table() != installed.table()
-                || !held.table() && held.frame() - store.entry().page() == installed.frame() - entry.page();
+        if (held.table() != installed.table()) {
+            return true;
+        }
+        // Two mappings translate alike if their frames lie at the same distance from their virtual pages.
+        long oldDistance = held.frame() - store.entry().page();
+        long newDistance = installed.frame() - entry.page();
+        return !held.table() && oldDistance == newDistance;
     }
 
     /** Whether this translation reaches one of the frames, although the page table no longer does. */

@@ -45,7 +45,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * records a failure, and a hand-written step file ({@code .steps}), which may pass or fail.
  *
  * <p>It replays the steps on a design, and prints the run as text or JSON, or writes it as HTML or ITF (the Informal
- * Trace Format of Apalache and Quint). The {@code show} commands of both programs use this class.
+ * Trace Format of Apalache and Quint). Both {@code pagetwin show} and {@code pagetwin linux show} use this class.
+ * A <em>design</em> is the Java implementation under test.
  */
 public final class StepShow {
     private final Command command;

@@ -127,6 +127,7 @@ public final class Folios {
     /** Whether a swap device of higher priority than this slot's has room ({@code get_swap_pages}). */
     static boolean higherPriorityHasRoom(Machine m, SlotId slot, int order) {
         SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
+        // Slots are numbered in the order of their devices' priority, highest first.
         for (SlotId before : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
             if (m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
                 return true;

@@ -44,7 +44,8 @@ public record Opening(
     private static final int MOST_STEPS = 1_000;
 
     /**
-     * The web page holds the state after each step. This limits the PTEs, frames and swap slots of all those states.
+     * The web page holds the state after each step. This is the most PTEs, frames and swap slots that those states may
+     * have in total.
      */
     private static final int MOST_ENTRIES = 150_000;
 
@@ -89,7 +90,7 @@ public record Opening(
                 .enlarged();
     }
 
-    /** The same first page, with the caller's moves. */
+    /** Returns a copy that offers other moves. */
     public Opening with(Moves otherMoves) {
         return new Opening(design, bug, compare, bounds, steps, otherMoves);
     }
@@ -181,10 +182,12 @@ public record Opening(
         return fits && larger.run().equals(run()) ? larger : this;
     }
 
+    /** Runs the initial steps from boot, up to the first failure. */
     private Run run() {
         return Run.of(bounds, design, compare, steps);
     }
 
+    /** Boots the specification and the design side by side, without any step. */
     LiveRun boot(Compare comparison) {
         try {
             return LiveRun.boot(bounds, design, comparison);
