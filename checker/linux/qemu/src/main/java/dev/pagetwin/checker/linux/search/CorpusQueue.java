@@ -15,7 +15,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decides which transition of the {@link Corpus} a {@link Source} derives its next test from. Each source has a queue
- * of its own. Each time the queue returns a transition, that transition has had a <em>turn</em>.
+ * of its own. A {@link Transition} is one tested call in one state of memory. Each time the queue returns a transition,
+ * that transition has had a <em>turn</em>.
  *
  * <p>The queue alternates between two ways to choose:
  *
@@ -34,23 +35,35 @@ public final class CorpusQueue {
     /** The penalty for each degree of {@link Distance} from the patch. It outweighs all other terms. */
     private static final int PENALTY_PER_DISTANCE = Short.MAX_VALUE;
 
+    /** What each earlier call of a state adds to {@link Transition#size}. */
+    private static final int SIZE_PER_CALL = 2;
+
     /** The penalty for a program whose results the specification does not judge. */
     private static final int PENALTY_IF_UNCHECKED = 2;
 
     /** The bonus for a transition in which the unpatched kernel behaves otherwise. */
     private static final int PENALTY_IF_BASE_DIFFERS = -2;
 
-    /** A transition, and how many turns it has had before. */
+    /**
+     * One choice of the queue.
+     *
+     * @param earlier how many turns the transition has had before
+     */
     public record Turn(Transition transition, int earlier) {}
 
     /** Identifies transitions that have something in common. The groups get equal turns. */
     private sealed interface Group {}
 
+    /** The transitions in which the unpatched kernel behaves otherwise. */
     private record DiffersFromBase() implements Group {}
 
+    /** The other transitions that have come equally near to the patch. */
     private record AtDistance(Distance distance) implements Group {}
 
-    /** The transitions that ran one of the {@link Reach#sites}. */
+    /**
+     * The transitions that ran the same piece of changed code, or took a changed branch the same way; see
+     * {@link Reach#sites}.
+     */
     private record AtSite(int site) implements Group {}
 
     /** The transitions that have the same {@link Reach#path} through the patch. */
@@ -60,6 +73,7 @@ public final class CorpusQueue {
     private static final class Item {
         final Corpus.Entry entry;
         final List<Group> groups;
+        /** The {@link Transition#size}, computed once. */
         final int size;
         int turns;
 
@@ -75,8 +89,10 @@ public final class CorpusQueue {
     }
 
     private final Corpus corpus;
+    /** Selects the transitions that the queue's source can use. */
     private final Predicate<Transition> wanted;
     private final int maxTurns;
+    /** The wanted entries that have turns left. */
     private final List<Item> items = new ArrayList<>();
     private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
     private final Map<Group, Integer> turnsByGroup = new HashMap<>();
@@ -85,6 +101,7 @@ public final class CorpusQueue {
     /** How many entries of the corpus this queue has seen. */
     private int entriesRead;
 
+    /** Whether the next turn chooses in the second of the two ways; see the class comment. */
     private boolean choosesByGroupNext;
 
     /**
@@ -207,6 +224,7 @@ public final class CorpusQueue {
         }
     }
 
+    /** Adds the wanted ones among the entries that the corpus has gained since the last call. */
     private void readNewEntries() {
         while (entriesRead < corpus.entries().size()) {
             Corpus.Entry entry = corpus.entries().get(entriesRead++);
@@ -235,19 +253,23 @@ public final class CorpusQueue {
      * Rates an item; the lowest penalty comes first. Apart from the constants above, each of these adds 1:
      *
      * <ul>
-     *   <li>each rank of the entry;
+     *   <li>each step of {@link Corpus.Entry#rank}, which is 0 for the most novel entries;
      *   <li>each turn that the item has had;
-     *   <li>each earlier call in its state, which is 2 in {@link Transition#size};
+     *   <li>each earlier call in its state, and every two non-default values of its start state;
      *   <li>each doubling of the cost of its program;
      *   <li>each doubling of the turns that its type of call has had.
      * </ul>
      */
     private int penalty(Item item) {
         Transition transition = item.entry.transition();
-        int penalty = PENALTY_PER_DISTANCE * item.entry.distance().ordinal() + item.entry.rank() + item.turns + item.size / 2;
+        int penalty = PENALTY_PER_DISTANCE * item.entry.distance().ordinal();
+        penalty += item.entry.rank();
+        penalty += item.turns;
+        penalty += item.size / SIZE_PER_CALL;
         penalty += bitLength(transition.steps() / CHEAP_STEPS);
         penalty += bitLength(turnsByCallType[transition.move().type().ordinal()]);
-        if (item.entry.rank() > 0 && transition.program().setup().has(Arg.UNCHECKED)) {
+        boolean hasBestRank = item.entry.rank() == 0;
+        if (!hasBestRank && transition.program().setup().has(Arg.UNCHECKED)) {
             penalty += PENALTY_IF_UNCHECKED;
         }
         if (transition.reach().differs()) {

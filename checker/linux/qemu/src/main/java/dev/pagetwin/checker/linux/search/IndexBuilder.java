@@ -22,10 +22,12 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * Builds an {@link Index} from the results of a search of the base, the kernel without the patch.
+ * Builds an {@link Index} from the results of a search of the base, the kernel without the patch. The index tells, for
+ * each kernel function, which cheap tests enter it, so that a later search can aim at a patch at once.
  *
- * <p>The code that each test ran is split by kernel function. The instructions that a test ran within one function are
- * its <em>path</em> through that function. For each path, the builder keeps:
+ * <p>A test is a {@link Transition}, which is one call in one state of memory, or a saved counterexample. The code that
+ * each test ran is split by kernel function. The instructions that a test ran within one function are its <em>path</em>
+ * through that function. For each path, the builder keeps:
  *
  * <ul>
  *   <li>the cheapest transition that took it;
@@ -54,8 +56,8 @@ public final class IndexBuilder implements Scheduler.Listener {
      * A transition that the index may keep.
      *
      * @param after the state whose last move is the call
-     * @param features a bit for each value of the start state, and one for the type of call; empty unless the call is
-     *     plain and judged
+     * @param features a bit for each value of the start state, and one for the type of call; empty if the transition
+     *     has any of the three added costs
      */
     private record Candidate(State after, boolean idle, long cost, BitSet features) {
         static Candidate of(Transition transition) {
@@ -74,9 +76,12 @@ public final class IndexBuilder implements Scheduler.Listener {
 
     /** The transitions that are kept for one path through a function. */
     private static final class FunctionPath {
+        /** The candidates that each brought a new feature to this path. */
         final List<Candidate> withNewFeature = new ArrayList<>();
+        /** The features of all candidates on this path so far. */
         final BitSet features = new BitSet();
         Candidate cheapest;
+        /** Whether this path was the first to run some instruction. */
         boolean ranNewCode;
 
         FunctionPath(Candidate first) {
@@ -102,6 +107,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     }
 
     private final List<KernelFunction> functions;
+    /** The first instruction of each of the {@link #functions}, for a binary search. */
     private final int[] functionStarts;
     private final Progress progress;
     private final Stop stop;
@@ -112,6 +118,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     /** The names of the counterexamples that the base has passed. */
     private final List<String> passingCounterexamples = new ArrayList<>();
 
+    /** The first finding with each title: the bugs that the base has already. */
     private final Map<String, Finding> failuresByTitle = new LinkedHashMap<>();
 
     /** The instructions that transitions have run, not counting idle ones. */
@@ -166,8 +173,11 @@ public final class IndexBuilder implements Scheduler.Listener {
         int[] bounds = code.bounds();
         int function = 0;
         for (int i = 0; i < bounds.length; i += 2) {
-            function = Math.max(function, functionAt(bounds[i]));
-            while (function < functions.size() && functionStarts[function] < bounds[i + 1]) {
+            int stretchStart = bounds[i];
+            int stretchEnd = bounds[i + 1];
+            // Never go back, so that a function with several stretches is passed only once.
+            function = Math.max(function, functionAt(stretchStart));
+            while (function < functions.size() && functionStarts[function] < stretchEnd) {
                 FunctionTests tests = testsByFunction.computeIfAbsent(function, absent -> new FunctionTests());
                 action.accept(tests, functions.get(function).partOf(code));
                 function++;
@@ -225,8 +235,13 @@ public final class IndexBuilder implements Scheduler.Listener {
         return kept.stream().map(Candidate::after).toList();
     }
 
-    /** Makes the index of a search that had counterexamples of these names. */
+    /**
+     * Returns the index of all results so far.
+     *
+     * @param counterexamples the names of all counterexamples of the search. The index refers to them by position.
+     */
     public Index build(List<String> counterexamples) {
+        // Functions share programs, so each program is stored once, and the rows refer to it by number.
         Map<State, Integer> programNumbers = new LinkedHashMap<>();
         List<Index.Row> rows = new ArrayList<>();
         for (Map.Entry<Integer, FunctionTests> function : testsByFunction.entrySet()) {

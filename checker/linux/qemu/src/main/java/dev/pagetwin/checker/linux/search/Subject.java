@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * One kernel, patched or base, as a {@link Job} uses it. The class wraps a {@link Runner}, and counts the job's work.
- * Not thread-safe.
+ * One kernel, with or without the patch, as a {@link Job} uses it. The class wraps a {@link Runner}, and counts the
+ * job's work. Not thread-safe.
  *
  * <p>A job usually tries many calls in one state of memory. A <em>path</em> here is the program that leads to that
  * state. {@link #enter} runs the path and <em>pauses</em> it, which saves a snapshot of the guest. {@link #resume} then
@@ -29,6 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The count does not depend on earlier jobs, so a job costs the same on any worker.
  */
 public final class Subject {
+    /** How many races {@link #latency} measures. */
     private static final int LATENCY_SAMPLES = 5;
 
     /** The delay, in instructions, that the races of {@link #latency} ask for. */
@@ -95,6 +96,7 @@ public final class Subject {
         boolean onlyRestored = outcome.paused() && Objects.equals(path, enteredPath);
         if (!onlyRestored) {
             enteredPath = path;
+            // Entering is charged as two further requests to the guest, besides the run itself.
             instructions += 2 * SearchBudget.REQUEST_INSTRUCTIONS;
             countAndReport(outcome);
         }
@@ -118,6 +120,7 @@ public final class Subject {
         return start.paused() ? resume(path, program) : start;
     }
 
+    /** Adds the work of one run in the guest, and passes its outcome to the listener. */
     private void countAndReport(Outcome outcome) {
         instructions += SearchBudget.REQUEST_INSTRUCTIONS + outcome.trace().instructionsSincePause();
         listener.accept(outcome);
@@ -130,34 +133,34 @@ public final class Subject {
      * @param whole the path, the call, and then the calls that observe its effect
      */
     public Observed observe(@Nullable Program earlier, Program path, Program whole) {
-        int index = path.calls().size() + 1;
+        int callNumber = path.calls().size() + 1;
         Outcome outcome = earlier == null ? enter(path) : runner().pauseAfter(earlier, path);
         Map<String, Long> countersBefore = Map.of();
         // The counters are read in a run of their own, so that reading them cannot affect the call.
         if (outcome.paused()) {
-            Program withCounterReads = path.then(counterReads(whole, index));
+            Program withCounterReads = path.then(counterReads(whole, callNumber));
             if (!withCounterReads.equals(path)) {
                 outcome = resume(path, withCounterReads);
                 countersBefore =
-                        Behaviour.of(withCounterReads, outcome.trace(), index, Map.of()).counters();
+                        Behaviour.of(withCounterReads, outcome.trace(), callNumber, Map.of()).counters();
             }
         }
         if (outcome.paused()) {
             runner.vm().restore();
             outcome = resume(path, whole);
         }
-        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), index, countersBefore));
+        return new Observed(outcome, Behaviour.of(whole, outcome.trace(), callNumber, countersBefore));
     }
 
     /**
-     * Returns the calls after call number {@code index} that read the system's counters, moved to the process of that
-     * call.
+     * Returns the calls after call {@code callNumber}, counted from 1, that read the system's counters, moved to the
+     * process of that call.
      */
-    private static List<Call> counterReads(Program program, int index) {
+    private static List<Call> counterReads(Program program, int callNumber) {
         return program.calls().stream()
-                .skip(index)
+                .skip(callNumber)
                 .filter(call -> call.is(Arg.VIEW, "system"))
-                .map(call -> call.with(Arg.MM, program.calls().get(index - 1).mm()))
+                .map(call -> call.with(Arg.MM, program.calls().get(callNumber - 1).mm()))
                 .toList();
     }
 
@@ -186,8 +189,9 @@ public final class Subject {
         return profile;
     }
 
-    private static @Nullable Profile profileOf(Call call, int index, Trace trace) {
-        Trace.Completion completion = trace.completion(index);
+    /** Extracts the timing of a call from the trace of its run. Returns null if the run did not reach its end. */
+    private static @Nullable Profile profileOf(Call call, int callNumber, Trace trace) {
+        Trace.Completion completion = trace.completion(callNumber);
         if (trace.end() != Trace.End.PAUSED || completion == null) {
             return null;
         }
@@ -195,7 +199,7 @@ public final class Subject {
         long duration =
                 call.type() == CallType.EXIT ? trace.instructionsSincePause() : completion.end() - completion.start();
         int reachableByDelay = (int) Math.min(duration, Arg.DELAY.max());
-        return new Profile(trace.points(index), reachableByDelay, trace.footprint(index));
+        return new Profile(trace.points(callNumber), reachableByDelay, trace.footprint(callNumber));
     }
 
     /**
@@ -212,8 +216,9 @@ public final class Subject {
         Trace trace = runner.vm().run(races, /* profile= */ true);
         List<Integer> latencies = new ArrayList<>();
         for (int sample = 0; sample < LATENCY_SAMPLES; sample++) {
-            int mmapIndex = 2 * sample + 1;
-            int interruptTime = trace.interrupt(mmapIndex);
+            // Each race has two calls, the mmap first. Calls are counted from 1.
+            int mmapCallNumber = 2 * sample + 1;
+            int interruptTime = trace.interrupt(mmapCallNumber);
             if (interruptTime >= 0) {
                 latencies.add(interruptTime - LATENCY_DELAY);
             }

@@ -29,11 +29,14 @@ import java.util.stream.IntStream;
  *
  * <p>An instance examines one program. Some settings are judged by the program's calls alone. For the others, the
  * program runs again, and the kernel's event counters are read after it. A setting is reported only if it was idle in
- * every sampled run of a <em>family</em>: the cases of a test that differ only in what {@code any} has chosen.
+ * every sampled run of a <em>family</em>: the cases of a test that differ only in the values that the test's keyword
+ * {@code any} has chosen for them.
  */
 public final class IdleSettings {
+    /** The calls that show that a test means to swap. */
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
+    /** The settings whose effect only the kernel's event counters can show. */
     private static final List<Arg> JUDGED_BY_COUNTERS =
             List.of(Arg.ORDER, Arg.ZSWAP, Arg.MGLRU, Arg.READAHEAD, Arg.LIMIT, Arg.SLOW_IO, Arg.IO_ERRORS);
 
@@ -73,12 +76,17 @@ public final class IdleSettings {
             }
         }
         List<String> statements = new ArrayList<>();
-        casesByStatement.forEach((statement, cases) -> statements.add(
-                cases.size() == families.size() ? statement : "for " + test.describeValues(cases) + ", " + statement));
+        casesByStatement.forEach((statement, cases) -> {
+            boolean holdsForAll = cases.size() == families.size();
+            statements.add(holdsForAll ? statement : "for " + test.describeValues(cases) + ", " + statement);
+        });
         return statements;
     }
 
-    /** Words the warning. A swap device that the test's author did not write is not named. */
+    /**
+     * Returns the warning about one setting. If the test names no swap device, the warning about swap gives only the
+     * reason.
+     */
     private static String describe(Arg setting, String reason, Litmus.Case testCase, boolean namesSwap) {
         String value = setting.text(testCase.program().setup().get(setting));
         boolean isWritten = setting != Arg.SWAP || namesSwap;
@@ -121,7 +129,8 @@ public final class IdleSettings {
      */
     private Map<Arg, String> findIdleSettings(boolean namesSwap, Runner runner) {
         checkCalls();
-        boolean meansToSwap = namesSwap || (hasCallOf(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE));
+        boolean pagesOutToDevice = hasCallOf(PAGING_OUT) && !setup.has(Arg.ZSWAP) && !setup.has(Arg.FILE);
+        boolean meansToSwap = namesSwap || pagesOutToDevice;
         boolean needsCounters = meansToSwap || JUDGED_BY_COUNTERS.stream().anyMatch(setup::has);
 
         if (needsCounters && !runner.run(program).crashed()) {
@@ -153,6 +162,7 @@ public final class IdleSettings {
         requireEffect(Arg.SMALLER, () -> setup.has(Arg.ORDER), "it needs order=");
     }
 
+    /** Whether a call maps, reads, writes or observes the program's file. */
     static boolean usesFile(Call call) {
         if (call.type() == CallType.MMAP) {
             return call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private");
@@ -182,6 +192,7 @@ public final class IdleSettings {
         }
     }
 
+    /** Returns the end of the sentence that the swap device saw no I/O: the cause, if the counters show one. */
     private static String whyNoIo(EventCounts events) {
         if (events.inVmstat("swpout_zero")) {
             return ". Linux writes no page of zeros, even with tags, so store data first";
@@ -192,10 +203,9 @@ public final class IdleSettings {
     /** Checks that the kernel has allocated folios of the orders that the setup enables. */
     private void checkFolios(EventCounts events, int pmdOrder) {
         int order = setup.get(Arg.ORDER);
-        IntPredicate wasAllocated = size -> size == pmdOrder
-                ? events.inVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc")
-                : events.forOrder(size, "anon_fault_alloc", "shmem_alloc", "swpin");
-        // Before Linux 6.11 the counters cannot tell.
+        IntPredicate wasAllocated = folioOrder -> hasAllocatedFolio(events, folioOrder, pmdOrder);
+        BooleanSupplier smallerWasAllocated = () -> IntStream.range(1, order).anyMatch(wasAllocated);
+        // Before Linux 6.11, the counters cannot tell whether a folio smaller than a PMD was allocated.
         if (!events.counts(order, "shmem_alloc") && (order < pmdOrder || setup.has(Arg.SMALLER))) {
             return;
         }
@@ -208,9 +218,17 @@ public final class IdleSettings {
         requireEffect(
                 Arg.ORDER,
                 () -> wasAllocated.test(order)
-                        || (setup.has(Arg.SMALLER) && IntStream.range(1, order).anyMatch(wasAllocated)),
+                        || (setup.has(Arg.SMALLER) && smallerWasAllocated.getAsBoolean()),
                 "no anonymous or shmem folio had that order");
-        requireEffect(Arg.SMALLER, () -> IntStream.range(1, order).anyMatch(wasAllocated), "no large folio had a smaller order");
+        requireEffect(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
+    }
+
+    /** Whether the kernel has allocated a folio of an order. vmstat counts PMD-sized folios, and sysfs the others. */
+    private static boolean hasAllocatedFolio(EventCounts events, int order, int pmdOrder) {
+        if (order == pmdOrder) {
+            return events.inVmstat("thp_fault_alloc", "thp_file_alloc", "thp_collapse_alloc", "thp_zero_page_alloc");
+        }
+        return events.forOrder(order, "anon_fault_alloc", "shmem_alloc", "swpin");
     }
 
     /** Records a setting as idle if the setup has it and {@code effect} is false. Only the first reason is kept. */

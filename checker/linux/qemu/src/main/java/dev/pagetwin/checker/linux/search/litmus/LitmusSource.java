@@ -42,6 +42,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class LitmusSource implements Source {
     private static final int SCHEDULES_PER_JOB = 100;
 
+    /** A job, and the case that its result belongs to. */
     private record CaseJob(Litmus.Case testCase, Job job) {}
 
     /** The delays that a race has yet to run with. They are made on demand, since an exhaustive sweep has millions. */
@@ -56,7 +57,7 @@ final class LitmusSource implements Source {
     private final Deque<CaseJob> preparations = new ArrayDeque<>();
     private final Deque<PendingDelays> schedules = new ArrayDeque<>();
 
-    /** The case of each running job, oldest first. */
+    /** The case of each running job, oldest first. Results reach {@link #learn} in the same order. */
     private final Deque<Litmus.Case> running = new ArrayDeque<>();
 
     private final List<SweptRace> races = new ArrayList<>();
@@ -81,6 +82,7 @@ final class LitmusSource implements Source {
             notes.add(
                     "instructions include slab debugging, which makes each allocation cost more; --append slub_debug=- turns it off, and the check for slab leaks with it");
         }
+        // injected() is the index of the call with fail-nth=*, if there is one.
         if (testCase.injected() == Program.NO_CALL) {
             addProgram(testCase, testCase.program());
         } else {
@@ -123,6 +125,7 @@ final class LitmusSource implements Source {
         return next.job;
     }
 
+    /** Makes a job of the next delays of the first waiting race. */
     private CaseJob nextSchedules() {
         PendingDelays pending = schedules.element();
         List<Integer> delays = new ArrayList<>();
@@ -132,10 +135,8 @@ final class LitmusSource implements Source {
         if (!pending.delays.hasNext()) {
             schedules.remove();
         }
-        return new CaseJob(
-                pending.race.testCase(),
-                new Schedules(
-                        pending.race.variant(), delays, pending.race.testCase().facts()));
+        Litmus.Case testCase = pending.race.testCase();
+        return new CaseJob(testCase, new Schedules(pending.race.variant(), delays, testCase.facts()));
     }
 
     @Override
@@ -156,7 +157,8 @@ final class LitmusSource implements Source {
     /** Plans the case with each value of fail-nth, up to the first that injects nothing. */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         preparing = false;
-        // This coverage must be kept, since a Journal reports each instruction only with the first job that ran it.
+        // The coverage of this preparation must be kept. If results are saved in a Journal, each instruction is
+        // reported only with the first job that ran it.
         results.coverage().or(result.coverage());
         long injected = result.statistics().get(Counter.INJECTED);
         if (result.statistics().sum(CounterGroup.NO_OUTCOME) > 0) {
@@ -186,9 +188,9 @@ final class LitmusSource implements Source {
     private void learnOutcomes(Litmus.Case testCase, Schedules job, JobResult result) {
         results.addJob(testCase, result);
         for (JobResult.Answered runs : result.answers()) {
-            boolean isNew = results.addRuns(testCase, job.variant(), runs);
-            boolean passedAlone = job.delays().isEmpty() && runs.count() > 0;
-            if (checksLeaks && (isNew || passedAlone)) {
+            boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runs);
+            boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
+            if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
                 singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), List.of())));
             }
         }
@@ -214,11 +216,16 @@ final class LitmusSource implements Source {
         }
     }
 
+    /** Plans one run of a variant as it stands. That is a {@link Schedules} job with no delays. */
     private void addSingleRun(Litmus.Case testCase, Variant variant) {
         singleRuns.add(new CaseJob(testCase, new Schedules(variant, List.of(), testCase.facts())));
     }
 
-    /** Adds notes on what is not judged or not shown in a program. */
+    /**
+     * Adds notes on what is not judged or not shown in a program.
+     *
+     * @param unchecked whether the specification does not judge the results of one of the program's variants
+     */
     private void noteLimits(Program program, boolean unchecked) {
         if (unchecked) {
             String scope =
@@ -235,6 +242,7 @@ final class LitmusSource implements Source {
      * turn, on one CPU and on two.
      */
     private List<Variant> variants(Program program, int first) {
+        // race=N on a call means that it races against the N calls that follow it.
         int racingCalls = program.calls().get(first).get(Arg.RACE);
         int minCpus = program.setup().get(Arg.CPUS);
         int maxCpus = minCpus;

@@ -167,8 +167,9 @@ final class PageProbes {
         List<ObservedPage> withSlot = new ArrayList<>();
         for (ObservedPage page : pages) {
             boolean hasSlot = page.hasSwapEntry() || page.state().has("swapcache");
-            boolean isFolioUnknown = page.order() < 0;
-            boolean mayHaveSlot = hasSlot || isFolioUnknown || mayBeSwappedShmem(page);
+            // A negative order means that the kernel has no pagemap and kpageflags, so nothing is known of the page.
+            boolean isUnknown = page.order() < 0;
+            boolean mayHaveSlot = hasSlot || isUnknown || mayBeSwappedShmem(page);
             factsOf(page).put(Answer.SAVED_TAGS, mayHaveSlot ? Answer.UNKNOWN : Answer.NO);
             factsOf(page).put(Answer.SWAP_COUNT, mayHaveSlot ? Answer.UNKNOWN : "0");
             if (hasSlot) {

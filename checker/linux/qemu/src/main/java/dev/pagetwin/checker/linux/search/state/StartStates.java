@@ -19,12 +19,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Knows which {@link StartState}s can be built on one kernel, and finds a valid state near a wanted one. Immutable.
  *
- * <p>This is a small constraint solver. The constructor lists the {@link Conflict}s of each value. They come from the
- * {@code needs} lines of {@code dimensions.txt}, from features that the kernel lacks, and from the limits of the
+ * <p>A start state has one <em>value</em> in each {@link Dimension}, such as {@code folio=pmd} or {@code place=swap}.
+ * Not all values go together.
+ *
+ * <p>This class is a small constraint solver. The constructor lists the {@link Conflict}s of each value. They come from
+ * the {@code needs} lines of {@code dimensions.txt}, from features that the kernel lacks, and from the limits of the
  * executor, the program that makes the calls in the guest. A state is valid if no conflict of its values applies.
  * {@link #vary} resolves conflicts by backtracking.
  */
 public final class StartStates {
+    /**
+     * The position of the dimension {@code half}. A state is <em>halved</em> if that dimension applies one of its
+     * values to only half of the pages.
+     */
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
 
     /** Rules out a value in each state in which all of the conditions hold. */
@@ -66,7 +73,12 @@ public final class StartStates {
         }
     }
 
-    /** The values of earlier dimensions with which the kernel or the executor cannot build a value. */
+    /**
+     * Returns the values of earlier dimensions with which the kernel or the executor cannot build a value. Each pair is
+     * thus examined once.
+     *
+     * @param mappings the setup and mmap calls of each value on its own, by the value's id
+     */
     private static List<Value> incompatibleValues(Capabilities kernel, Value value, List<Mapping> mappings) {
         List<Call> calls = callsOf(value);
         boolean needsTwoPages = StartState.DEFAULT.with(List.of(value)).halvedValue() != null;
@@ -86,8 +98,9 @@ public final class StartStates {
     }
 
     /**
-     * Returns a conflict for each condition that a value needs: the guard of the need holds, and the condition does
-     * not.
+     * Turns the {@code needs} lines of a value into conflicts. Such a line demands some conditions, and may apply only
+     * if others, its <em>guard</em>, hold. So there is a conflict wherever the guard holds and a demanded condition
+     * does not.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();
@@ -151,7 +164,11 @@ public final class StartStates {
         List<Value> values = new ArrayList<>(state.with(wanted).values());
         BitSet fixed = new BitSet();
         wanted.forEach(value -> fixed.set(value.dimension()));
-        return values.containsAll(wanted) && repair(values, fixed) ? new StartState(List.copyOf(values)) : null;
+        if (!values.containsAll(wanted)) {
+            // Two wanted values belong to the same dimension.
+            return null;
+        }
+        return repair(values, fixed) ? new StartState(List.copyOf(values)) : null;
     }
 
     /**
@@ -204,8 +221,8 @@ public final class StartStates {
     }
 
     /**
-     * States that have every valid pair of values, and every valid triple of those about the page. The plainest is
-     * first.
+     * Returns a short list of states in which every valid pair of values occurs, and every valid triple of the values
+     * that describe the page; see {@link CoveringArray}. The plainest state is first.
      */
     public List<StartState> covering(Dice dice) {
         return new CoveringArray(values -> vary(StartState.DEFAULT, values), dice).build();

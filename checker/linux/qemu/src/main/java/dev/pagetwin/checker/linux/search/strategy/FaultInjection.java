@@ -35,8 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * nothing left to fail. Another kind of sweep sends SIGKILL to the process during the call.
  *
  * <p>The calls come from the corpus, where each gets one sweep for each kind of {@link Injection}, and from the
- * <em>seeds</em>, which are programs of the base's index that enter a changed function. A sweep that stops at its limit
- * with failures left is <em>capped</em>.
+ * <em>seeds</em>, which are programs that are already known to enter a changed function. A sweep that stops at its
+ * limit with failures left is <em>capped</em>.
  */
 public final class FaultInjection implements Source {
     /** How many failures one sweep injects. The further allocations of a call are mostly a loop over its pages. */
@@ -45,10 +45,15 @@ public final class FaultInjection implements Source {
     /** A capped sweep is continued only until it has injected this many failures; see {@link #mayContinue}. */
     private static final int MAX_FAILURES_IF_CONTINUED = 160;
 
+    /** At how many random moments of the call one sweep kills the process. */
     private static final int KILLS_PER_SWEEP = 4;
+    /** The most steps of the search's budget that a sweep of failures may use. */
     private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
-    /** The kinds of injected failure, in the order of a transition's turns. */
+    /**
+     * The kinds of injected failure. The first time that the queue returns a transition it gets the first kind, and so
+     * on.
+     */
     enum Injection {
         ALLOCATION_OR_IO,
         KILL,
@@ -58,16 +63,20 @@ public final class FaultInjection implements Source {
 
     private final Corpus corpus;
     private final Dice dice;
+    /** The seeds that have had no sweep. Each is a state whose last move is the call to sweep. */
     private final Deque<State> seeds;
+    /** The calls of the corpus into which a failure can be injected. */
     private final CorpusQueue calls;
 
     /** For each type of call, the state of the only sweep that may be continued. */
     private final Map<CallType, State> continuedStateByCallType = new EnumMap<>(CallType.class);
 
+    /** The jobs that continue capped sweeps. They run first. */
     private final Deque<Sweep> continuations = new ArrayDeque<>();
 
     private long sweeps;
     private long injected;
+    /** The number of capped sweeps that are not continued. */
     private long cappedSweeps;
 
     /**
@@ -99,17 +108,20 @@ public final class FaultInjection implements Source {
         if (!continuations.isEmpty()) {
             return continuations.remove();
         }
+        // While seeds are left, they get two jobs in three.
         CorpusQueue.Turn next = seeds.isEmpty() || dice.oneIn(3) ? calls.nextTurn() : null;
         if (next == null) {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
         }
-        return sweep(next.transition(), Injection.values()[next.earlier()]);
+        Injection injection = Injection.values()[next.earlier()];
+        return sweep(next.transition(), injection);
     }
 
     private Job sweep(Transition transition, Injection injection) {
         State from = transition.from();
         Move move = transition.move();
+        // The same start state and folio, but with I/O that can be made to fail.
         List<Dimension.Value> wanted =
                 List.of(Dimension.value("io=fallible"), from.start().get("folio"));
         StartState fallible = corpus.validStartStates().vary(from.start(), wanted);
@@ -145,7 +157,9 @@ public final class FaultInjection implements Source {
 
         private void failEachInTurn(Worker worker, Visit visit) {
             int alreadyFailed = move.call().get(Arg.FAIL_NTH);
-            for (int nth = alreadyFailed + 1; nth <= alreadyFailed + MAX_FAILURES_PER_SWEEP && !worker.hasSpent(SWEEP_STEPS); nth++) {
+            int lastNth = alreadyFailed + MAX_FAILURES_PER_SWEEP;
+            for (int nth = alreadyFailed + 1; nth <= lastNth && !worker.hasSpent(SWEEP_STEPS); nth++) {
+                // The outcome is null once the call has nothing left to fail.
                 Outcome outcome = visit.make(move.with(Arg.FAIL_NTH, nth), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -157,6 +171,7 @@ public final class FaultInjection implements Source {
             worker.count(Counter.CAPPED, 1);
         }
 
+        /** Times the call without a kill, and then kills its process at a few random moments within that time. */
         private void kill(Worker worker, Visit visit) {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
@@ -192,14 +207,18 @@ public final class FaultInjection implements Source {
      * for each type of call.
      */
     private boolean mayContinue(Sweep sweep) {
-        if (corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0) {
+        boolean allChangedCodeRan = corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
+        if (allChangedCodeRan) {
             return false;
         }
         State chosen = continuedStateByCallType.computeIfAbsent(sweep.move.type(), absent -> sweep.from);
         return chosen.equals(sweep.from);
     }
 
-    /** Assumes that each waiting call has as many failures to inject as the average so far. */
+    /**
+     * Estimates the total number of failures that could be injected, assuming that each waiting call has as many as the
+     * average so far.
+     */
     @Override
     public long possible() {
         return injected + (calls.waiting() + seeds.size()) * injected / Math.max(1, sweeps);

@@ -41,8 +41,9 @@ import java.util.Set;
  *       retries or backs out, which is where references get lost.
  * </ul>
  *
- * <p>A <em>schedule</em> is one race with one timing. A <em>path</em>, a <em>site</em> and a <em>context</em> describe
- * which part of the patch it ran; see {@link Reach}.
+ * <p>A <em>schedule</em> is one race with one timing. Three terms of {@link Reach} describe what it ran:
+ * a <em>site</em> is one piece of changed code or one outcome of a changed branch, a <em>path</em> is a set of sites,
+ * and a <em>context</em> is the set of instructions that ran in the changed functions.
  */
 final class RacePlanner {
     /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
@@ -57,10 +58,14 @@ final class RacePlanner {
 
     /** Why a call is worth racing against. */
     private enum Role {
+        /** The call contends for a page or a page table. */
         CONTENDS_FOR_PAGES,
+        /** The mmap lock of the tested call does not keep it out. */
         REMOVES_PAGES_WITHOUT_MMAP_LOCK,
+        /** The call has run changed code itself. */
         RUNS_PATCH,
         CHANGES_PAGES,
+        /** Any call, so that each type gets a chance. */
         ANY
     }
 
@@ -76,11 +81,17 @@ final class RacePlanner {
     private final Corpus corpus;
     private final Dice dice;
     private final QueuedJobs leakChecks = new QueuedJobs("leak checks of races");
+    /** How often each type of call has been chosen as a partner. */
     private final Map<Choice, TryCounts<CallType>> triedPartners = new HashMap<>();
+    /** The contexts that calls or schedules have had so far. */
     private final Set<ContextOnGuest> knownContexts = new HashSet<>();
+    /** The sites that calls or schedules have run so far. */
     private final Set<Integer> knownSites = new HashSet<>();
+    /** The instructions that calls or schedules have run so far. */
     private final BitSet knownCode = new BitSet();
+    /** For each context in which new code has run, how many more of its schedules get an early leak check. */
     private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
+    /** How many entries of the corpus {@link #readNewEntries} has seen. */
     private int entriesRead;
     private int finishedJobs;
 
@@ -144,6 +155,8 @@ final class RacePlanner {
      * left out.
      */
     private List<Move> movesOnSamePages(Move tested, State state) {
+        // A partner acts on the tested part of the folio, or on its head page if the tested move has no smaller part.
+        // A partner that is no memory access may also act on the whole folio.
         Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         for (Move move :
@@ -208,7 +221,7 @@ final class RacePlanner {
         while (entriesRead < corpus.entries().size()) {
             Transition transition = corpus.entries().get(entriesRead++).transition();
             if (transition.plain()) {
-                knownContexts.add(new ContextOnGuest(transition.reach().context(), 1));
+                knownContexts.add(new ContextOnGuest(transition.reach().context(), /* cpus= */ 1));
                 knownSites.addAll(transition.reach().sites());
             }
         }

@@ -53,26 +53,29 @@ public final class RandomPrograms implements Source {
     private static final int PROGRAMS_PER_JOB = 4;
     private static final int CALLS_PER_PROGRAM = 30;
 
-    /** How many earlier calls the second attempt of {@link #asTransition} keeps. */
+    /** {@link #asTransition} repeats a call after 1 of its earlier calls, then after this many, and then after all. */
     private static final int FEW_CALLS = 4;
 
     private final Corpus corpus;
     private final List<StartState> starts;
     private final Dice dice;
-    private final CorpusQueue states;
+    /** The transitions of the corpus whose states the programs continue. */
+    private final CorpusQueue transitions;
+    /** The instructions that transitions or queued calls have run. Any other instruction is new. */
     private final BitSet knownCode = new BitSet();
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
 
     /** The calls that wait to be repeated as transitions, each as the state after it. */
     private final Deque<State> promisingCalls = new ArrayDeque<>();
 
+    /** How many batches have been planned. */
     private int batches;
 
     public RandomPrograms(Corpus corpus, List<StartState> starts, Dice dice) {
         this.corpus = corpus;
         this.starts = starts;
         this.dice = dice;
-        this.states = CorpusQueue.repeating(
+        this.transitions = CorpusQueue.repeating(
                 corpus,
                 transition -> !transition.move().injected() && transition.from().depth() < CALLS_PER_PROGRAM);
     }
@@ -84,7 +87,7 @@ public final class RandomPrograms implements Source {
         }
         List<State> from = new ArrayList<>();
         Set<CallType> favoured = new TreeSet<>();
-        for (Transition transition : states.next(PROGRAMS_PER_JOB / 2)) {
+        for (Transition transition : transitions.next(PROGRAMS_PER_JOB / 2)) {
             from.add(dice.oneIn(2) ? transition.from() : transition.after());
             favoured.add(transition.move().type());
         }
@@ -93,8 +96,7 @@ public final class RandomPrograms implements Source {
         }
         // All programs get the same swap device: the first use of each looks like a leak, which is costly to refute.
         List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
-        from.replaceAll(state -> new State(
-                Objects.requireNonNullElse(corpus.validStartStates().vary(state.start(), device), state.start()), state.moves()));
+        from.replaceAll(state -> withValuesIfValid(state, device));
         // Programs with zswap come last: once it has been on, the kernel reads no large folio from swap.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
@@ -103,6 +105,12 @@ public final class RandomPrograms implements Source {
                 ? 1
                 : SearchBudget.cpus(2 * batches, corpus.kernels().features());
         return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
+    }
+
+    /** Returns a state whose start state has these values, or an unchanged one if no valid start state has them. */
+    private State withValuesIfValid(State state, List<Dimension.Value> values) {
+        StartState varied = corpus.validStartStates().vary(state.start(), values);
+        return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
     }
 
     /**
@@ -120,7 +128,12 @@ public final class RandomPrograms implements Source {
         return new Visit.Batch(List.copyOf(plans), SearchBudget.STEPS_PER_JOB);
     }
 
-    /** One program from each state. The guest with two CPUs also poisons free pages, and charges kernel memory. */
+    /**
+     * The job that generates and runs one program from each state.
+     *
+     * @param favoured the types of call that the programs make more often
+     * @param cpus the guest's CPUs. The guest with two also poisons free pages, and charges kernel memory.
+     */
     record Batch(List<State> from, List<CallType> favoured, int cpus, long seed) implements Job {
         /** The state in which a program begins, and the number of calls that build it. */
         private record Start(State state, int calls) {}
@@ -174,13 +187,14 @@ public final class RandomPrograms implements Source {
         }
 
         /**
-         * Looks for regressions on one CPU, where two kernels must agree. See {@link Compatibility#comparableCalls}.
+         * Looks for a regression: something that works only on the base. The base runs the program on one CPU, where
+         * two kernels must agree. See {@link Compatibility#comparableCalls}.
          */
         private static void compare(Worker worker, Outcome outcome) {
             Subject base = worker.base();
             Call setup = outcome.program().setup().with(Arg.CPUS, 1).with(Arg.KMEM, false);
             Program program = new Program(setup, outcome.program().calls());
-            if (base != null && Regression.possible(outcome, 1)) {
+            if (base != null && Regression.possible(outcome, /* first= */ 1)) {
                 Outcome theirs = base.runner().run(program);
                 // The first outcome came after other programs, so a regression must repeat without them.
                 Outcome ours = Regression.between(theirs, outcome) == null

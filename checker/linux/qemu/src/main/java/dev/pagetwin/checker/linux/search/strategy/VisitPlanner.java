@@ -29,9 +29,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Chooses moves and states for the sources of the directed search, the {@link VisitSource}s. They share one planner,
  * which remembers what all of them have tried, so that they do not repeat each other.
  *
- * <p>A {@link Plan} is a state with the moves to make in it. A <em>value</em> is one property of a start state, such as
- * {@code folio=pmd}. A transition's <em>path</em> is the part of the patch that its call ran. The planner aims to try
- * each move with each value, while the call still runs the patch.
+ * <p>A {@link Move} is a call whose pages are relative to the folio under test, and a {@link Transition} is a move that
+ * was made in one state. A {@link Plan} is a state with the moves to make in it; running it is a <em>visit</em>. A
+ * <em>value</em> is one property of a start state, such as {@code folio=pmd}. A transition's <em>path</em> is the part
+ * of the patch that its call ran. The planner aims to try each move with each value, while the call still runs the
+ * patch.
  */
 final class VisitPlanner {
     /** A slow call costs about as much as this many others, so it is offered that much less often. */
@@ -43,8 +45,11 @@ final class VisitPlanner {
     /** For each move, how often it was planned with each value of a start state, by the value's id. */
     private final Map<Move, int[]> triesWithValue = new HashMap<>();
 
+    /** The combinations of a type of call, a backing and a folio size that {@link #variations} has asked for. */
     private final Set<CallOnFolio> triedFolios = new HashSet<>();
+    /** A hash of each state that was passed to {@link #markVisited}. */
     private final Set<Integer> visitedStateHashes = new HashSet<>();
+    /** The steps of the search's budget that all finished visits have used. */
     private long spent;
 
     VisitPlanner(Corpus corpus, Dice dice) {
@@ -60,11 +65,12 @@ final class VisitPlanner {
         return dice;
     }
 
+    /** Returns the moves that are possible in a state. */
     Alphabet alphabet(State state) {
         return Alphabet.of(corpus.kernels().features(), state);
     }
 
-    /** Returns whether this is the first visit of a state. */
+    /** Records a visit of a state, and returns whether it is the first. */
     boolean markVisited(State state) {
         return visitedStateHashes.add(state.toString().hashCode());
     }
@@ -88,8 +94,8 @@ final class VisitPlanner {
     }
 
     /**
-     * Returns the checks to use in place of the wanted ones. An index needs only the cheapest checks. Without a patch,
-     * each call gets a read-back.
+     * Returns the checks to use in place of the wanted ones. A search that only builds an index of the kernel's
+     * functions needs just the cheapest checks. Without a patch, the pages are read back after each call.
      */
     private Checks adjustChecks(Checks wanted) {
         if (corpus.indexing()) {
@@ -98,7 +104,8 @@ final class VisitPlanner {
         if (!corpus.kernels().hasChangedCode()) {
             return Checks.READ_BACK;
         }
-        // A patch that no call runs may have changed the data that all calls work on.
+        // A patch that no call runs may still have changed data that all calls work on. So in that case, one plan in
+        // four reads the pages back after any call.
         boolean patchIsUnreached = corpus.maxUsefulDistance() == Distance.FAR && !corpus.plainCallRanPatch();
         return patchIsUnreached && dice.oneIn(4) ? Checks.READ_BACK : wanted;
     }
@@ -140,6 +147,7 @@ final class VisitPlanner {
 
         List<Plan> plans = new ArrayList<>();
         Move move = transition.move();
+        // The simpler state may have lost the fork that made the move's process, so process 0 makes the move too.
         plans.add(plan(simplerState(transition), List.of(move.with(Arg.MM, 0), move), Checks.DIRECTED));
         for (Value value : chosen) {
             StartState varied = corpus.validStartStates().vary(start, List.of(value));
@@ -179,9 +187,11 @@ final class VisitPlanner {
     State stateTowards(Transition transition, StartState target) {
         StartState start = transition.from().start();
         List<Value> adoptedValues = dice.shuffled(target.values());
-        adoptedValues.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
+        adoptedValues.removeIf(value -> !happens(corpus.chanceToKeepPath(transition, value)));
+        // Keep the state's own value in each dimension for which none is adopted.
         List<Value> keptValues = new ArrayList<>(start.values());
         keptValues.removeIf(value -> adoptedValues.contains(target.values().get(value.dimension())));
+        // Adopt the values one by one, and leave out each that no valid state has together with those kept so far.
         for (Value value : adoptedValues) {
             keptValues.add(value);
             StartState varied = corpus.validStartStates().vary(start, keptValues);
@@ -194,10 +204,16 @@ final class VisitPlanner {
         return new State(start, transition.from().moves());
     }
 
+    /** Returns true with a given probability, to the nearest percent above. */
+    private boolean happens(double probability) {
+        return dice.below(100) < 100 * probability;
+    }
+
     /**
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
+        // Once some call runs the patch, moves that only enter a changed function are offered at most one time in four.
         boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || (corpus.plainCallRanPatch() && !dice.oneIn(4));
         Distance limit = hitsOnly ? Distance.HIT : Distance.NEAR;
         return leastTriedMoves(state, move -> corpus.distance(move).compareTo(limit) <= 0, count);

@@ -40,7 +40,8 @@ import java.util.function.BiPredicate;
  * a folio is mapped. The kernel is free not to react, so many triggers also record the evidence to look for, with
  * {@link Script#expect}.
  *
- * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. The script scales them
+ * <p>Pages and orders here are those of the <em>model</em>, the specification's small machine. An {@link Op} is one
+ * step of the model, and an action is the steps that the kernel takes for one cause. The script scales pages and orders
  * to real ones.
  */
 record Triggers(Script script, Capabilities kernel, Action action) {
@@ -54,6 +55,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     void add() throws Untranslatable {
         Op op = action.first();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
+            // No call forces these steps. The report says that the program only hopes for them.
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
         } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
             throw action.impossible(NO_CALL);
@@ -64,8 +66,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     private boolean addFolioTrigger(Op op) throws Untranslatable {
         if (op instanceof Fault step) {
             // A write is used where possible, since a read would map the zero page.
-            script.add(script.on(
-                    isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ, step.mm(), step.va(), 1));
+            CallType access = isWritable(step.mm(), step.va()) ? CallType.POPULATE_WRITE : CallType.READ;
+            script.add(script.on(access, step.mm(), step.va(), 1));
         } else if (op instanceof Large.Fault step) {
             addLargeFault(step.mm(), step.va(), step.order());
         } else if (op instanceof Pmd.Fault step) {
@@ -103,9 +105,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (op instanceof Batch.Free step) {
             script.add(script.on(CallType.FREE, folioAt(step.mm(), step.va())));
         } else if (op instanceof Readahead step) {
-            script.add(script.on(CallType.WILLNEED, firstOf(rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va)))));
+            List<Range> usersOfSlot = rangesWhere((mm, va) -> isSwappedTo(step.slot(), mm, va));
+            script.add(script.on(CallType.WILLNEED, firstOf(usersOfSlot)));
         } else {
-            // The executor's swapoff includes the swapon.
+            // A swapon is handled, but needs no call: the guest's swapoff call switches the device on again.
             return op instanceof Swapon;
         }
         return true;
@@ -125,8 +128,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
-        if (action.before().bounds().cont() > 1
-                && realOrder >= kernel.contOrder()
+        boolean modelHasContptes = action.before().bounds().cont() > 1;
+        if (modelHasContptes && realOrder >= kernel.contOrder()
                 && action.first() instanceof Large.Fault) {
             script.expect(action, StepEffect.Kind.CONTPTE);
         }
@@ -163,7 +166,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         for (Range range : mappings) {
             script.add(script.on(CallType.PAGEOUT, range));
         }
-        if (mappings.size() != 1 || (script.asynchronous() && action.find(Reclaim.Drop.class) != null)) {
+        boolean mustLeaveSwapCache = script.asynchronous() && action.find(Reclaim.Drop.class) != null;
+        if (mappings.size() != 1 || mustLeaveSwapCache) {
             script.reclaimAll();
         }
         for (Range range : mappings) {
@@ -180,6 +184,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
     }
 
+    /** Whether the model maps a page at an address after the action. */
     private boolean staysMapped(MmId mm, Va va) {
         return action.after().mm(mm).page(va) != null;
     }
@@ -193,6 +198,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
      */
     private boolean isSwappedTo(SlotId slot, MmId mm, Va va) {
         Machine machine = action.before();
+        // An address with a file offset is in a file mapping.
         var vma = machine.mm(mm).vmas().get(va);
         Offset offset = vma == null ? null : vma.offset();
         if (offset == null) {
@@ -223,6 +229,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
                 .orElse(at);
     }
 
+    /** Returns, for all processes of the model, the stretches of addresses that pass a test. */
     private List<Range> rangesWhere(BiPredicate<MmId, Va> test) {
         List<Range> ranges = new ArrayList<>();
         for (MmId mm : action.before().mms().keys()) {

@@ -23,7 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>fewer than {@code failUnder} percent of the changed lines ran.
  * </ul>
  *
- * <p>A {@link Gap} is a group of lines that did not run for the same reason.
+ * <p>A {@link Gap} is a group of lines that did not run for the same reason. Its <em>condition</em> is the last branch
+ * that did run on the way to those lines.
  *
  * @param failUnder the percentage of the changed lines that must run; 0 accepts anything
  */
@@ -35,8 +36,8 @@ public record CoverageGate(int failUnder) {
      */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
-        CoverageReport rest = report.with(
-                report.hunks().stream().map(hunk -> hunk.without(guarded)).toList(), List.of());
+        List<HunkCoverage> unguardedHunks = report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
+        CoverageReport rest = report.with(unguardedHunks, List.of());
         return shortfall(rest) != null && !rest.gaps().isEmpty();
     }
 
@@ -63,12 +64,14 @@ public record CoverageGate(int failUnder) {
             return functions.size() + " changed functions never ran";
         }
         if (report.counted() == 0) {
+            // The compiler has merged every changed line into other code, so none has an instruction of its own.
             return "cannot tell whether the changed lines ran: the compiler folded them";
         }
         boolean enough = 100L * report.count(Status.RAN) >= (long) failUnder * report.counted();
         return enough ? null : "only " + report.linesRan() + ", less than " + failUnder + "%";
     }
 
+    /** Returns the reason for a report in which no changed line has an instruction that could run. */
     private static String whyNothingCanRun(CoverageReport report) {
         if (report.optimisedAway()) {
             return "cannot tell whether the changed lines ran: the compiler removed or merged them";

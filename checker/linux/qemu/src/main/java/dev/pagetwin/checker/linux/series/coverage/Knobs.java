@@ -50,7 +50,11 @@ final class Knobs {
     /** The index of the value among the words of {@code # define NAME value}. */
     private static final int MACRO_VALUE = 3;
 
-    /** A Makefile's line such as {@code zram-y := a.o b.o}, up to one of its objects. The group is the module. */
+    /**
+     * A regex for a Makefile's line such as {@code zram-y := a.o b.o}, up to the start of one of its objects. The group
+     * is the module, here {@code zram}. In place of {@code -y} there may be {@code -objs} or {@code -$(CONFIG_X)}.
+     * Lists such as {@code obj-y} name no module, and do not match.
+     */
     private static final String MODULE_OBJECTS =
             "(?m)^(?!obj-|lib-|mmu-)([\\w-]+?)-(?:y|objs|\\$\\S+)\\s*[:+]?=.*(?<![\\w-])";
 
@@ -125,7 +129,8 @@ final class Knobs {
      */
     private void addFields(List<String> words) {
         for (int i = 1; i < words.size(); i++) {
-            if (words.get(i).matches("[;,:\\[]") && Token.isName(words.get(i - 1))) {
+            boolean mayEndFieldName = words.get(i).matches("[;,:\\[]");
+            if (mayEndFieldName && Token.isName(words.get(i - 1))) {
                 newNames.add("." + words.get(i - 1));
             }
         }
@@ -155,9 +160,10 @@ final class Knobs {
 
     /** Returns the names through which code can test a knob, in the three steps of the class comment. */
     private Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writers) {
+        // Step 1: the names in the declaration, whose first word is the macro or function itself.
         List<String> arguments = declaration.words().subList(1, declaration.words().size());
         Set<String> state = new HashSet<>(Unit.names(arguments));
-        // A handler may leave the store to a new function that it calls.
+        // Step 2: the names that the handlers store to. A handler may leave the store to a new function that it calls.
         List<SourceFunction> storingFunctions = new ArrayList<>(writers);
         for (SourceFunction setter : newFunctions().toList()) {
             if (writers.stream().anyMatch(writer -> writer.mentions(setter.name()))) {
@@ -168,6 +174,7 @@ final class Knobs {
             function.body().forEach(unit -> state.addAll(namesWrittenBy(unit)));
         }
         state.retainAll(newNames);
+        // Step 3: add accessors, and accessors of those, until there are no more.
         boolean grew = !state.isEmpty();
         while (grew) {
             grew = state.addAll(accessors(state));
@@ -205,6 +212,7 @@ final class Knobs {
         return false;
     }
 
+    /** Returns the functions that the series adds to the changed files. */
     private Stream<SourceFunction> newFunctions() {
         return files.stream()
                 .flatMap(file -> file.functions().stream())
@@ -218,6 +226,7 @@ final class Knobs {
     private static Set<String> namesWrittenBy(Unit unit) {
         List<String> words = unit.words();
         int equalsSign = words.indexOf("=");
+        // The lexer gives |= and &= as two words each.
         boolean changesFlags = equalsSign > 0 && words.get(equalsSign - 1).matches("[|&]");
         if (changesFlags || words.stream().anyMatch(STORING_CALL.asMatchPredicate())) {
             return unit.names();
@@ -236,9 +245,10 @@ final class Knobs {
                 return unit.words().get(MACRO_VALUE).replace("\"", "");
             }
         }
+        // For mm/zswap.c, the stem is "zswap" and the Makefile is mm/Makefile. Its continued lines are joined.
         String stem = file.path().replaceAll(".*/|\\.c$", "");
-        String makefile = tree.textIfPresent(file.path().replaceFirst("[^/]*$", "Makefile"))
-                .replace("\\\n", " ");
+        String makefilePath = file.path().replaceFirst("[^/]*$", "Makefile");
+        String makefile = tree.textIfPresent(makefilePath).replace("\\\n", " ");
         Matcher linkedInto =
                 Pattern.compile(MODULE_OBJECTS + Pattern.quote(stem + ".o")).matcher(makefile);
         String module = linkedInto.find() ? String.valueOf(linkedInto.group(1)) : stem;

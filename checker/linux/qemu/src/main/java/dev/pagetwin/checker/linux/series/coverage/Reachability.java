@@ -37,19 +37,23 @@ final class Reachability {
     private final LineTable table;
     private final Probes probes;
     private final BitSet executed;
-    /** Tells whether the run uses a file or kernel parameter, besides those that the executor opens. */
-    private final Predicate<KnobDeclaration> opened;
+    /**
+     * Tells whether the run's settings use a file or kernel parameter. The files that the executor, the test program in
+     * the guest, opens itself are known from {@link ExecutorSource}.
+     */
+    private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
     private final Map<SourceLine, Optional<Reason>> byFunction = new HashMap<>();
+    /** The cached answers for sets of instructions. */
     private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
 
     /** Prepares searches for a run in which the instructions {@code executed} ran. */
-    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> opened) {
+    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
         this.executed = executed;
-        this.opened = opened;
+        this.isUsedByRun = isUsedByRun;
     }
 
     /** Why a function cannot run, inlined or not. Empty if it may. */
@@ -73,7 +77,9 @@ final class Reachability {
      * code, and note each dead end on the way.
      */
     private final class CallerSearch {
+        /** The functions of the binary that the search has visited. */
         private final Set<References.Node> seenFunctions = new HashSet<>();
+        /** The names that the search has followed through the source, each as {@code PATH:NAME}. */
         private final Set<String> seenNames = new HashSet<>();
         /** The dead ends at functions that nothing refers to. */
         private final List<String> uncalled = new ArrayList<>();
@@ -108,10 +114,12 @@ final class Reachability {
             for (int instruction : instructions) {
                 References.Node function = tree.references().at(instruction).orElse(null);
                 if (function == null) {
+                    // The instruction is in no known function, so nothing can be proved.
                     return true;
                 }
                 enqueue(function, queue);
             }
+            // The queue grows in this loop, until it has all callers.
             for (int i = 0; i < queue.size(); i++) {
                 References.Node function = queue.get(i);
                 if (!executed.get(function.first, function.end).isEmpty()) {
@@ -133,6 +141,7 @@ final class Reachability {
          */
         private boolean isEntry(References.Node node) {
             if (!node.systemCalls.isEmpty()) {
+                // The function of a system call has a name such as __arm64_sys_madvise.
                 interfaces.add("the system call " + node.name.replaceFirst(".*?sys_", ""));
                 return node.systemCalls.stream().anyMatch(ExecutorSource::makes);
             }
@@ -206,7 +215,7 @@ final class Reachability {
         }
 
         private boolean isOpened(KnobDeclaration file) {
-            return opened.test(file) || ExecutorSource.opens(file.name());
+            return isUsedByRun.test(file) || ExecutorSource.opens(file.name());
         }
 
         /**
@@ -228,11 +237,13 @@ final class Reachability {
      * only a name after a parenthesis is a use, as in {@code module_init(name)}.
      */
     static boolean uses(Unit unit, String name) {
-        int at = unit.words().indexOf(name);
-        return at >= 0
-                && !unit.name().equals(name)
-                && !unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)
-                && (!unit.is(Unit.Kind.DECLARATION)
-                        || unit.words().subList(0, at).contains("("));
+        int position = unit.words().indexOf(name);
+        if (position < 0 || unit.name().equals(name) || unit.is(Unit.Kind.SIGNATURE, Unit.Kind.CONDITIONAL)) {
+            return false;
+        }
+        if (unit.is(Unit.Kind.DECLARATION)) {
+            return unit.words().subList(0, position).contains("(");
+        }
+        return true;
     }
 }

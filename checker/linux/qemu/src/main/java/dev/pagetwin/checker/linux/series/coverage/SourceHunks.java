@@ -24,17 +24,25 @@ import java.util.stream.IntStream;
  *   <li>In a hunk that adds code, the added lines count.
  *   <li>A hunk that only deletes code has one site, whose probe is the remaining code around the deletion.
  * </ul>
+ *
+ * <p>A <em>word</em> is a token of C, and a {@link Unit} is a statement, a declaration or a directive. A line is
+ * <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its own.
  */
 final class SourceHunks {
     /**
-     * Identifies the lines of a macro or table that count as one: those of one definition that are built, or that are
-     * left out for the same kind of reason.
+     * A macro or table of several lines counts as one line. This is the key by which its further lines are recognised.
+     * Lines that the kernel lacks for different reasons count separately.
+     *
+     * @param firstLine where the definition begins
+     * @param missing why the line has no instructions, if it has none
      */
     private record Definition(int firstLine, Reason.Kind missing) {}
 
     private final Series.FileChange change;
     private final Probes probes;
+    /** The file without the series. */
     private final SourceFile before;
+    /** The file with the series. */
     private final SourceFile after;
     /** Whether the file is compiled into this kernel. */
     private final boolean fileIsBuilt;
@@ -59,7 +67,7 @@ final class SourceHunks {
         List<HunkProbes> hunks = new ArrayList<>();
         for (int i = 0; i < change.hunks().size(); i++) {
             Series.Hunk hunk = change.hunks().get(i);
-            boolean counts = hasNewCode && !onlyAccompanies(hunk) && changesWords(i, renames);
+            boolean counts = hasNewCode && !onlySupportsOtherHunk(hunk) && changesWords(i, renames);
             hunks.add(counts ? probesOf(hunk) : HunkProbes.withoutCode(change, hunk));
         }
         return hunks;
@@ -67,6 +75,7 @@ final class SourceHunks {
 
     /** The new names of static functions whose bodies are unchanged, by their old names. */
     private Map<String, String> renamedFunctions() {
+        // A function that only the old file has was renamed if a function that only the new file has shares its body.
         Map<List<String>, String> addedByBody = new HashMap<>();
         after.functionsMissingFrom(before).forEach((name, body) -> addedByBody.put(body, name));
         Map<String, String> renames = new HashMap<>();
@@ -93,7 +102,7 @@ final class SourceHunks {
     /**
      * Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes.
      */
-    private boolean onlyAccompanies(Series.Hunk hunk) {
+    private boolean onlySupportsOtherHunk(Series.Hunk hunk) {
         SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
         if (function == null || !isStructural(hunk)) {
             return false;
@@ -117,7 +126,7 @@ final class SourceHunks {
         List<Site> sites = addedSites(hunk);
         if (sites.stream().anyMatch(site -> site.probe().built())) {
             // A line that was only indented is no new code, and without an instruction nothing could show that it ran.
-            sites.removeIf(site -> site.probe().equals(Probe.OPTIMISED) && onlyIndented(hunk, site.line()));
+            sites.removeIf(site -> site.probe().equals(Probe.OPTIMISED) && isOnlyReindented(hunk, site.line()));
         }
         if (!sites.isEmpty()) {
             return new HunkProbes(change, hunk, sites, /* deletion= */ false);
@@ -127,7 +136,7 @@ final class SourceHunks {
     }
 
     /** Whether an added line has the same tokens as one that the hunk deletes. */
-    private boolean onlyIndented(Series.Hunk hunk, int line) {
+    private boolean isOnlyReindented(Series.Hunk hunk, int line) {
         List<String> words = after.words(line, line);
         return IntStream.rangeClosed(hunk.oldFirst(), hunk.oldLast())
                 .anyMatch(oldLine -> before.words(oldLine, oldLine).equals(words));
@@ -152,7 +161,10 @@ final class SourceHunks {
                     continue;
                 }
             }
-            if (probe.equals(Probe.NO_CODE) || (probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line))) {
+            if (probe.equals(Probe.NO_CODE)) {
+                continue;
+            }
+            if (probe.equals(Probe.OPTIMISED) && isFoldedLabel(units, line)) {
                 continue;
             }
             if (units.stream().allMatch(Unit::structural)) {
@@ -194,6 +206,7 @@ final class SourceHunks {
      * condition runs even if its block does not, so the line after the deletion is used.
      */
     private int deletionLine(Series.Hunk hunk) {
+        // For a hunk that adds no line, a diff gives the line before the deletion as the start.
         int previous = Math.max(1, hunk.newStart());
         boolean opensBlock =
                 after.on(previous, previous).anyMatch(i -> after.units().get(i).is(Unit.Kind.CONTROL));
@@ -222,6 +235,7 @@ final class SourceHunks {
         }
         Unit next = after.units().get(index);
         boolean inBlock = next.depth() > 0 && !next.is(Unit.Kind.DECLARATION);
-        return next.first() < line || inBlock || after.function(index).stream().anyMatch(unit -> unit.first() < line);
+        boolean inUnit = next.first() < line;
+        return inUnit || inBlock || after.function(index).stream().anyMatch(unit -> unit.first() < line);
     }
 }

@@ -25,9 +25,12 @@ import java.util.regex.Pattern;
  *       needs. To be quick, it checks only the syntax of the files that the patch may have broken.
  * </ul>
  *
- * <p>A patch's {@code index} counts from 0. A map called {@code includers} is the result of {@link #includers}.
+ * <p>A patch's {@code index} counts from 0. A map called {@code includers} gives, for each included file, one C file
+ * that includes it. The <em>base</em> is the tree without the series, and a <em>version</em> is the tree after one of
+ * the patches.
  */
 record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
+    /** An {@code #include} line. The group is the name of the included file. */
     private static final Pattern INCLUDE = Pattern.compile("(?m)^#\\s*include\\s*[<\"]([^>\"]+)");
 
     /** The file that tests a header which no C file includes directly. This file reads most of mm's headers. */
@@ -57,8 +60,9 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         Make make = builds.configure(builds.job(jobs.series().base()), sources).make();
         try {
             make.compileOnly(sources);
-        } catch (CompileError hiddenByTheShortcuts) {
-            // Without the shortcuts a file may fail, for example under -Werror. Its warnings are still recorded.
+        } catch (CompileError e) {
+            // Compiled exactly as kbuild asks, a file may fail, for example under -Werror. Its warnings are still
+            // recorded.
         }
         List<String> objects =
                 sources.stream().map(path -> path.replaceFirst("c$", "o")).toList();
@@ -141,6 +145,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         Set<String> sources = new TreeSet<>();
         for (String path : paths) {
             if (path.endsWith(".h")) {
+                // include/linux/mm.h is included as linux/mm.h.
                 String includedName = path.replaceFirst(".*include/", "");
                 sources.add(includers.getOrDefault(includedName, CENTRAL_FILE));
             } else if (Jobs.isSource(path)) {
@@ -207,14 +212,14 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         try {
             SeriesBuilds.Configured version =
                     builds.configure(builds.job(patches.get(index).after()), sources);
-            boolean sameRules =
-                    version.sameRules() && version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
+            boolean editsNoBuildFile = version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
+            boolean sameRules = version.sameRules() && editsNoBuildFile;
             int files = version.make().checkSyntax(sameRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());
         } catch (CompileError e) {
-            return new MiddlePatch(number, MiddlePatch.Status.BROKEN, 0, e.output());
+            return new MiddlePatch(number, MiddlePatch.Status.BROKEN, /* files= */ 0, e.output());
         } catch (BadInput e) {
-            return new MiddlePatch(number, MiddlePatch.Status.UNTESTED, 0, e.lines());
+            return new MiddlePatch(number, MiddlePatch.Status.UNTESTED, /* files= */ 0, e.lines());
         }
     }
 }

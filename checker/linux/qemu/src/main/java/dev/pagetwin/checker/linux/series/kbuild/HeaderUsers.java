@@ -32,12 +32,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Even unused code can give a new error or warning. So for each declaration with a new fingerprint
  *       ({@link Fingerprints}), one file that has it is compiled as a check. If a check fails, nothing is reused.
  * </ol>
+ *
+ * <p>A <em>fingerprint</em> is a hash of a declaration and of what it depends on. A <em>prefix</em> is the part of a
+ * file's preprocessed source that comes from the common headers.
  */
 final class HeaderUsers {
-    /** The common headers before or after the change. */
+    /** The common headers, parsed, either before or after the change. */
     private record Side(TranslationUnit unit, Fingerprints fingerprints) {
         static Side of(Preprocessed code) {
-            return new Side(TranslationUnit.of(null, code), Fingerprints.of(null, code));
+            return new Side(TranslationUnit.of(/* prefix= */ null, code), Fingerprints.of(/* prefix= */ null, code));
         }
     }
 
@@ -45,10 +48,11 @@ final class HeaderUsers {
      * One variant of the common headers, before and after the change. The declarations that all its users need are
      * known to be the same.
      *
-     * @param unchecked the fingerprints that are new in these headers
+     * @param macros the macros that differ between the sides
+     * @param newFingerprints the fingerprints that only the side after the change has
      * @param sameNames whether both sides declare the same names in the same way
      */
-    private record Prefix(Side before, Side after, ChangedMacros macros, Set<Long> unchecked, boolean sameNames) {}
+    private record Prefix(Side before, Side after, ChangedMacros macros, Set<Long> newFingerprints, boolean sameNames) {}
 
     /**
      * A warning of the compiler, except that a macro is redefined. That one is harmless: a file's own {@code pr_fmt}
@@ -56,7 +60,9 @@ final class HeaderUsers {
      */
     private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
 
+    /** Holds the preprocessor's output before the change. */
     private final Preprocessor base;
+    /** Runs the preprocessor on the sources after the change. */
     private final Preprocessor patched;
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
@@ -72,7 +78,9 @@ final class HeaderUsers {
     /** The compiler commands of step 4. */
     private final List<String> checks = new ArrayList<>();
 
-    /** The base must be preprocessed, and the changed headers must be in the workspace. */
+    /**
+     * Prepares the comparison. {@code base} must already have run, and the changed headers must be in the workspace.
+     */
     HeaderUsers(Preprocessor base, Preprocessor patched, ChangedHeaders headers) {
         this.base = base;
         this.patched = patched;
@@ -93,7 +101,8 @@ final class HeaderUsers {
                 users.forEach(command -> reject(command, e));
             }
         }
-        compareAll(commands.stream().filter(command -> command.common() == null).toList(), null);
+        List<CompileCommand> withoutCommonHeaders = commands.stream().filter(command -> command.common() == null).toList();
+        compareAll(withoutCommonHeaders, /* prefix= */ null);
         MakeOutput output = patched.make().runAll(checks, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {
             reusable.keySet().forEach(object -> reasons.put(object, "the headers give an error or a warning"));
@@ -109,6 +118,7 @@ final class HeaderUsers {
                 .toList();
     }
 
+    /** Records why a file's object must be compiled. */
     private void reject(CompileCommand command, MustCompile cause) {
         reasons.put(command.object(), String.valueOf(cause.getMessage()));
     }
@@ -122,7 +132,8 @@ final class HeaderUsers {
         Printed old = base.read(common);
         Side before = Side.of(parse(old));
         Side after = Side.of(parseChanged(old, patched.read(common)));
-        // Only the exception matters here. The moved lines are computed for each object later.
+        // This call throws MustCompile if a declaration that every user needs has changed. Its result, the moved lines,
+        // is computed for each object later.
         after.unit.movedSince(before.unit, headers);
         ChangedMacros macros = new ChangedMacros(base.macros(common), patched.macros(common));
         return new Prefix(
@@ -152,7 +163,8 @@ final class HeaderUsers {
     private boolean mayDiffer(CompileCommand command, @Nullable Prefix prefix) {
         try {
             return prefix == null || prefix.macros.mayAffect(base.read(command).code(), headers);
-        } catch (MustCompile reportedByCompare) {
+        } catch (MustCompile e) {
+            // compare() reads the same output again, and records the reason.
             return true;
         }
     }
@@ -170,6 +182,8 @@ final class HeaderUsers {
         TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before.unit, oldCode);
         TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after.unit, newCode);
         byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
+        // movedSince() throws if a used declaration has changed. If they have only moved, the line numbers are
+        // corrected.
         reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
 
         Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
@@ -189,11 +203,11 @@ final class HeaderUsers {
         }
         // The same code after the same declarations has the same fingerprints, so only the prefix has new ones.
         if (prefix.sameNames && newCode == oldCode) {
-            return prefix.unchecked;
+            return prefix.newFingerprints;
         }
         Set<Long> added = Fingerprints.of(prefix.after.fingerprints, newCode)
                 .newSince(Fingerprints.of(prefix.before.fingerprints, oldCode));
-        added.addAll(prefix.unchecked);
+        added.addAll(prefix.newFingerprints);
         return added;
     }
 

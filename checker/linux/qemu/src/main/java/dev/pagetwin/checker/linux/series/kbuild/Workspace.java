@@ -24,7 +24,8 @@ import java.util.Set;
  * sets/NAME/   the state of each ObjectSet, and its objects while it is not active
  * </pre>
  *
- * <p>The sets take turns in {@code objects/}, so that all are built under the same path. They are:
+ * <p>An {@link ObjectSet} is the object files of one build. One set at a time is <em>active</em>: it is moved to
+ * {@code objects/}, so that all sets are built under the same path. The sets are:
  *
  * <ul>
  *   <li>{@code base-*}, one for each config. The base (the tree without the series) is trusted, so these sets are kept,
@@ -51,7 +52,10 @@ record Workspace(BuildCache cache, Path directory) {
         return objects().resolve(".config");
     }
 
-    /** The sub-makes that the script sub-make has recorded. They are valid until the next whole make. */
+    /**
+     * The directory in which the script {@code sub-make} records the sub-makes of a build, to replay them; see
+     * {@link Make}.
+     */
     Path recordedSteps() {
         return objects().resolve(".steps");
     }
@@ -70,7 +74,7 @@ record Workspace(BuildCache cache, Path directory) {
         return directory.resolve("preprocessed");
     }
 
-    /** The options that are requested from Kconfig. */
+    /** The file with the options that are requested from Kconfig. */
     Path fragment() {
         return directory.resolve("fragment");
     }
@@ -87,11 +91,11 @@ record Workspace(BuildCache cache, Path directory) {
     /**
      * Returns the set of a base with one config.
      *
-     * @param builder a digest of the tools that build it
+     * @param toolsDigest a digest of the tools that build it
      * @param request the input of Kconfig
      */
-    ObjectSet base(String builder, String request) {
-        return namedSet("base-" + builder + "-" + Digest.of(request));
+    ObjectSet base(String toolsDigest, String request) {
+        return namedSet("base-" + toolsDigest + "-" + Digest.of(request));
     }
 
     /** The set that {@link HeaderObjects} makes. */
@@ -105,16 +109,17 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** Switches to the objects of a base. A new config starts from a copy of the most similar config's objects. */
-    void useBase(String builder, String request) throws IOException {
+    void useBase(String toolsDigest, String request) throws IOException {
         deactivate();
         // The base's objects may change now, so the next series must take a new copy.
         namedSet("series").set(State.LINEAGE, "");
-        ObjectSet wanted = base(builder, request);
+        ObjectSet wanted = base(toolsDigest, request);
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
-            Optional<ObjectSet> similar = mostSimilar(existing, builder, request);
+            Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, request);
             // Without a similar set, the source of the copy does not exist, and the new set starts empty.
             copy(similar.orElse(wanted), wanted);
+            // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
                 cache.discard(existing.get(i).directory());
             }
@@ -132,13 +137,13 @@ record Workspace(BuildCache cache, Path directory) {
     }
 
     /** Among the sets that the same tools have built, returns the one whose config request differs least. */
-    private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String builder, String request)
+    private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String request)
             throws IOException {
         Optional<ObjectSet> nearest = Optional.empty();
         long leastDistance = Long.MAX_VALUE;
         for (ObjectSet set : sets) {
             long distance = distance(request, set.get(State.REQUEST));
-            if (Directories.name(set.directory()).contains(builder) && distance < leastDistance) {
+            if (Directories.name(set.directory()).contains(toolsDigest) && distance < leastDistance) {
                 nearest = Optional.of(set);
                 leastDistance = distance;
             }
@@ -164,8 +169,9 @@ record Workspace(BuildCache cache, Path directory) {
         deactivate();
         ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // If the previous series changed a file that this one does not, make would compile it again. A new copy may
-        // instead reuse its object, and the kernel should not depend on which series came before.
+        // REUSED lists objects that were kept although a header changed. If the previous series changed a file that
+        // this one does not, make would compile that file again, where a new copy might keep such an object. The kernel
+        // would then depend on which series came before.
         boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         boolean sameLineage = series.get(State.LINEAGE).equals(lineage);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
@@ -191,7 +197,7 @@ record Workspace(BuildCache cache, Path directory) {
 
     /** Moves the active objects back into their set's directory. */
     private void deactivate() throws IOException {
-        // A build that was killed has not been sanitized yet.
+        // If the last build was killed, its output has not been through sanitize() yet.
         sanitize();
         if (Files.exists(objects())) {
             Files.move(objects(), active().objects());
@@ -208,6 +214,7 @@ record Workspace(BuildCache cache, Path directory) {
     /** Replaces a set by a copy of another, or by nothing if that does not exist. The copy appears atomically. */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         if (!Files.exists(to.objects())) {
+            // The workspace gains a set, so the cache must measure it again.
             cache.resized(directory);
         }
         cache.discard(to.directory());

@@ -45,10 +45,13 @@ final class ScratchTree {
     /** git's file mode for a symbolic link. */
     private static final String SYMLINK_MODE = "120000";
 
+    /** The user's tree. */
     private final Path tree;
+    /** The temporary directory, which holds {@link #copy} and the files of the tools. */
     private final Path scratch;
     /** The directory with the copies. */
     private final Path copy;
+    /** Collects the ways in which a diff was not applied just as it was given. */
     private final Notes notes;
     /** The paths that a diff has named so far. */
     private final Set<Path> fetched = new HashSet<>();
@@ -72,7 +75,7 @@ final class ScratchTree {
     }
 
     /**
-     * Returns the files that the diff names, as they are afterwards.
+     * Applies a diff, and returns the files that it names, as they are afterwards.
      *
      * @throws BadInput with one line for each hunk that fails
      */
@@ -166,6 +169,7 @@ final class ScratchTree {
                         // No questions, and a patch that looks reversed fails.
                         "--batch",
                         "--forward",
+                        // Fetch nothing from version control, and leave no backup or reject files.
                         "--get=0",
                         "--no-backup-if-mismatch",
                         "--reject-file=-",
@@ -184,6 +188,7 @@ final class ScratchTree {
     private List<String> readPatchOutput(String output) {
         List<String> failures = new ArrayList<>();
         String file = "";
+        // GNU patch breaks some of its sentences before "which".
         for (String line : output.replace(",\nwhich", ", which").lines().toList()) {
             Matcher named = CURRENT_FILE.matcher(line);
             Matcher fuzz = FUZZ.matcher(line);

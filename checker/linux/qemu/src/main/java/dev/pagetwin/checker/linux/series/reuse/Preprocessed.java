@@ -16,7 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The output consists of code, pragmas and <em>line markers</em> such as {@code # 12 "mm/swap.h" 2}, which give the
  * number and the file of the next line. Code is split into tokens for a {@link DeclarationBuilder}, which tells where
- * each declaration ends. Rare syntax that could be misread throws {@link MustCompile}.
+ * each declaration ends. Rare syntax that could be misread throws {@link MustCompile}, so that the object is compiled
+ * and not reused.
  */
 public final class Preprocessed {
     /**
@@ -39,6 +40,7 @@ public final class Preprocessed {
     private @Nullable DeclarationBuilder unfinished;
     /** The source file of the line that is being read. */
     private String file = "";
+    /** The number, in {@link #file}, of the line that is being read. */
     private int line;
 
     private Preprocessed(Parser parser) {
@@ -113,6 +115,7 @@ public final class Preprocessed {
         }
     }
 
+    /** Parses a part of the output, line by line, and adds its declarations to this instance. */
     private void read(String piece) throws MustCompile {
         for (String text : piece.split("\n")) {
             if (text.startsWith("#")) {
@@ -163,7 +166,8 @@ public final class Preprocessed {
         while (lexer.next()) {
             switch (lexer.kind()) {
                 case WORD -> {
-                    if (text.startsWith("R\"", lexer.end() - 1)) {
+                    boolean endsInRBeforeQuote = text.startsWith("R\"", lexer.end() - 1);
+                    if (endsInRBeforeQuote) {
                         throw new MustCompile("may have a raw string");
                     }
                     currentDeclaration().addWord(lexer.text());
@@ -179,6 +183,7 @@ public final class Preprocessed {
         // Adjacent operators count as one token, so that a space between them counts as a change.
         lexer.joinAdjacent(OPERATORS);
         String token = lexer.text();
+        // The lexer returns a quote as punctuation only if it has no closing quote.
         if (token.charAt(0) == '"' || token.charAt(0) == '\'') {
             throw new MustCompile("a literal does not end");
         }

@@ -45,19 +45,25 @@ public record UserProgram(
     /** An {@code #include "..."} with a relative path, which is the group. */
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
+    /** A word that sets an environment variable. */
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
+
+    /** A main function, or the macro of the selftests that defines one. */
+    private static final Pattern MAIN = Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN");
 
     /** The files of other languages, headers, and objects. A litmus test may have any other name. */
     private static final Pattern OTHER_SOURCE =
             Pattern.compile(".*\\.(cc|cpp|cxx|c\\+\\+|C|h|hh|hpp|[sS]|rs|go|zig|[oa])");
 
-    private static final String ELF = "\177ELF";
+    /** The first four bytes of an ELF file. */
+    private static final String ELF_MAGIC = "\177ELF";
     /** How much of a file is read to recognise its type. */
     private static final int HEADER_BYTES = 4096;
     /** The offset of {@code e_machine} in an ELF header. */
     private static final int MACHINE_OFFSET = 18;
     /** {@code EM_AARCH64}. */
     private static final char AARCH64 = 183;
+    /** The longest command that a user may give: half of the guest's buffer for it. */
     private static final int MAX_COMMAND_BYTES = Protocol.COMMAND_SIZE / 2;
 
     /** A program of one file. */
@@ -75,7 +81,7 @@ public record UserProgram(
     public static Optional<UserProgram> parse(String text, @Nullable Path linux) {
         List<String> words = commandWords(text);
         List<String> environment = leadingVariables(words);
-        return parse(words.subList(environment.size(), words.size()), linux)
+        return parseWithoutVariables(words.subList(environment.size(), words.size()), linux)
                 .map(program -> new UserProgram(
                         environment, program.file, program.moreSources, program.arguments, program.tree));
     }
@@ -91,15 +97,15 @@ public record UserProgram(
     /**
      * Parses a command without its variables. The file's first bytes and its path decide what kind of program it is.
      */
-    private static Optional<UserProgram> parse(List<String> words, @Nullable Path linux) {
+    private static Optional<UserProgram> parseWithoutVariables(List<String> words, @Nullable Path linux) {
         Path file = Path.of(words.get(0)).normalize();
         List<String> arguments = words.subList(1, words.size());
         // A selftest of the tree under test is not read here, since the series may be what adds it.
         boolean isSelftestOfTree = linux != null && file.startsWith(SELFTESTS);
         String path = isSelftestOfTree ? linux + "/" + file : file.toAbsolutePath().normalize().toString();
         String firstBytes = isSelftestOfTree ? "" : readStart(file);
-        if (firstBytes.startsWith(ELF)) {
-            boolean isArm64 = firstBytes.indexOf(AARCH64, MACHINE_OFFSET) == MACHINE_OFFSET;
+        if (firstBytes.startsWith(ELF_MAGIC)) {
+            boolean isArm64 = firstBytes.length() > MACHINE_OFFSET && firstBytes.charAt(MACHINE_OFFSET) == AARCH64;
             if (!isArm64) {
                 throw new BadInput(file + ": is a binary for another machine; build it for arm64");
             }
@@ -108,6 +114,7 @@ public record UserProgram(
         // Where tools/testing/selftests/ starts in the path, or 0 if the file is not below such a directory.
         int selftestsStart = path.lastIndexOf("/" + SELFTESTS) + 1;
         if (selftestsStart > 0 && !path.endsWith(".litmus")) {
+            // A selftest may be named by its binary, which has the name of its C file without the suffix.
             String missingSuffix = Directories.name(file).contains(".") ? "" : ".c";
             Path source = Path.of(path.substring(selftestsStart) + missingSuffix);
             Path tree = Path.of(path.substring(0, selftestsStart));
@@ -143,7 +150,7 @@ public record UserProgram(
                 sources.get(0),
                 sources.subList(1, sources.size()),
                 words.subList(sources.size(), words.size()),
-                null);
+                /* tree= */ null);
     }
 
     /** The first word of a command, and the C files that follow it. */
@@ -183,6 +190,7 @@ public record UserProgram(
         return headers;
     }
 
+    /** Returns the existing headers that a file includes with quotes. */
     private static List<Path> includedBy(Path file) {
         try {
             return INCLUDE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1))
@@ -191,11 +199,13 @@ public record UserProgram(
                             .normalize())
                     .filter(Files::isRegularFile)
                     .toList();
-        } catch (IOException reportedByTheBuild) {
+        } catch (IOException e) {
+            // The build of the program will report an unreadable file.
             return List.of();
         }
     }
 
+    /** Returns the readable headers in the directory of a source file. */
     private static List<Path> headersBeside(Path source) {
         String[] names = Directories.parent(source).toFile().list((directory, name) -> name.endsWith(".h"));
         return names == null
@@ -225,7 +235,7 @@ public record UserProgram(
     private static String readStart(Path file) {
         try (InputStream in = Files.isRegularFile(file) ? Files.newInputStream(file) : InputStream.nullInputStream()) {
             return new String(in.readNBytes(HEADER_BYTES), StandardCharsets.ISO_8859_1);
-        } catch (IOException reportedByTheCaller) {
+        } catch (IOException e) {
             return "";
         }
     }
@@ -233,9 +243,7 @@ public record UserProgram(
     /** Whether a C file of the selftests is a program, and not a helper. */
     public static boolean hasMain(String path, String text) {
         return path.endsWith(".c")
-                && Pattern.compile("\\bmain\\s*\\(|TEST_HARNESS_MAIN")
-                        .matcher(text)
-                        .find();
+                && MAIN.matcher(text).find();
     }
 
     /** Returns the program's variables, name and arguments, for reports. */
