@@ -20,7 +20,8 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Generates the {@link Binding} subclass for one kind of operation, as bytecode written with the ASM library.
+ * Generates the {@link Binding} subclass for one kind of operation, as bytecode written with the ASM library. A binding
+ * takes an operation of the specification, which is a record, and calls the implementation's method of the same name.
  *
  * <p>The reason is speed. An exhaustive search tries every operation in every state, and most are rejected in less time
  * than a reflective or virtual call takes. In a class of its own, each kind has only direct calls. For {@code Zap}, the
@@ -36,6 +37,7 @@ import org.objectweb.asm.Type;
  * </pre>
  */
 final class BindingCompiler {
+    /** The JVM's internal name of the superclass. */
     private static final String BINDING = Type.getInternalName(Binding.class);
 
     /** The local variable slot of {@code this} in each generated method. */
@@ -61,7 +63,7 @@ final class BindingCompiler {
     static Binding compile(Class<?> opClass) {
         try {
             Class<?> compiled = MethodHandles.lookup()
-                    .defineHiddenClass(new BindingCompiler(opClass).classFile(), true)
+                    .defineHiddenClass(new BindingCompiler(opClass).classFile(), /* initialize= */ true)
                     .lookupClass();
             return (Binding) compiled.getDeclaredConstructor().newInstance();
         } catch (ReflectiveOperationException e) {
@@ -82,9 +84,9 @@ final class BindingCompiler {
     private void writeConstructor() {
         MethodVisitor code = beginMethod("<init>", "()V");
         code.visitVarInsn(Opcodes.ALOAD, THIS);
-        code.visitMethodInsn(Opcodes.INVOKESPECIAL, BINDING, "<init>", "()V", false);
+        code.visitMethodInsn(Opcodes.INVOKESPECIAL, BINDING, "<init>", "()V", /* isInterface= */ false);
         code.visitInsn(Opcodes.RETURN);
-        code.visitMaxs(0, 0);
+        endMethod(code);
     }
 
     /** Writes {@link Binding#call}. */
@@ -96,7 +98,7 @@ final class BindingCompiler {
         castAndStore(code, op);
         callKernel(code, op);
         code.visitInsn(Opcodes.LRETURN);
-        code.visitMaxs(0, 0);
+        endMethod(code);
     }
 
     /** Writes {@link Binding#rejectsAlike}. */
@@ -146,7 +148,7 @@ final class BindingCompiler {
         code.visitLabel(done);
         code.visitInsn(Opcodes.ICONST_1);
         code.visitInsn(Opcodes.IRETURN);
-        code.visitMaxs(0, 0);
+        endMethod(code);
     }
 
     /**
@@ -156,6 +158,7 @@ final class BindingCompiler {
      * @param op the local variable slot that holds the operation
      */
     private void callKernel(MethodVisitor code, int op) throws ReflectiveOperationException {
+        // Reclaim.Unmap calls kernel.reclaim.unmap(), and Zap, which is not nested, calls kernel.zap.zap().
         Class<?> enclosing = opClass.getEnclosingClass();
         Field path = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
         RecordComponent[] components = opClass.getRecordComponents();
@@ -171,6 +174,7 @@ final class BindingCompiler {
             invoke(code, components[i].getAccessor());
             Class<?> from = components[i].getType();
             Class<?> to = method.getParameterTypes()[i];
+            // An id becomes its index. An Op.Alloc says whether an allocation fails, and has two forms in the kernel.
             if (Id.class.isAssignableFrom(from) && to == int.class) {
                 invoke(code, findMethod(Binding.class, "index"));
             } else if (from == Op.Alloc.class && to == boolean.class) {
@@ -210,9 +214,15 @@ final class BindingCompiler {
 
     @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
     private MethodVisitor beginMethod(String name, String descriptor) {
-        return writer.visitMethod(0, name, descriptor, null, null);
+        return writer.visitMethod(/* access= */ 0, name, descriptor, /* signature= */ null, /* exceptions= */ null);
     }
 
+    /** Ends a method. ASM computes the sizes of its stack and its locals, and ignores the arguments. */
+    private static void endMethod(MethodVisitor code) {
+        code.visitMaxs(0, 0);
+    }
+
+    /** Writes the call of a static or virtual method, whose arguments are on the stack. */
     private static void invoke(MethodVisitor code, Method method) {
         int opcode = Modifier.isStatic(method.getModifiers()) ? Opcodes.INVOKESTATIC : Opcodes.INVOKEVIRTUAL;
         code.visitMethodInsn(
@@ -220,7 +230,7 @@ final class BindingCompiler {
                 Type.getInternalName(method.getDeclaringClass()),
                 method.getName(),
                 Type.getMethodDescriptor(method),
-                false);
+                /* isInterface= */ false);
     }
 
     private static Method findMethod(Class<?> owner, String name) throws NoSuchMethodException {
@@ -232,6 +242,7 @@ final class BindingCompiler {
         throw new NoSuchMethodException(owner.getName() + "." + name);
     }
 
+    /** The simple name of a class, with its first letter in lower case. */
     private static String camelCase(Class<?> opClass) {
         String name = opClass.getSimpleName();
         return name.substring(0, 1).toLowerCase(Locale.ROOT) + name.substring(1);

@@ -37,7 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       freed nothing, stop: whatever is still allocated has leaked.
  * </ol>
  *
- * <p>The result depends only on the state. Not thread-safe.
+ * <p>A problem is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
  *
  * @param <S> the type of a state: the specification's {@code Machine}, or a snapshot of an implementation
  */
@@ -51,7 +51,10 @@ public final class LivenessCheck<S extends Object> {
     /** The size at which {@link #knownGood} is emptied, to bound its memory. */
     private static final int MAX_KNOWN_GOOD = 1 << 16;
 
+    /** Takes a step from any state, on the side that is being checked. */
     private final Stepper<S> stepper;
+
+    /** All steps that could continue some work on a machine of this size, whether or not they are enabled. */
     private final List<Op> finishingSteps;
 
     /** A cache of the idle states from which teardown is known to succeed. */
@@ -82,7 +85,7 @@ public final class LivenessCheck<S extends Object> {
         private final @Nullable Op step;
 
         /** How many of the finishing steps were tried here. */
-        private int tried;
+        private int stepsTried;
 
         Visit(S state, Machine machine, @Nullable Visit<S> parent, @Nullable Op step) {
             this.state = state;
@@ -106,7 +109,7 @@ public final class LivenessCheck<S extends Object> {
             return exceptionStall(Liveness.CALLS_FINISH, "", e);
         }
         List<S> idleStates = new ArrayList<>();
-        Stall stall = tearDown(new Visit<>(start, machine, null, null), idleStates);
+        Stall stall = tearDown(new Visit<>(start, machine, /* parent= */ null, /* step= */ null), idleStates);
         if (stall == null) {
             if (knownGood.size() > MAX_KNOWN_GOOD) {
                 knownGood.clear();
@@ -137,6 +140,7 @@ public final class LivenessCheck<S extends Object> {
                 }
                 idleStates.add(visit.state);
                 Op next = Teardown.next(visit.machine);
+                // Stop if teardown is complete, or if its last step has freed nothing.
                 if (next == null || Remaining.total(visit.machine) >= remainingBeforeLastStep) {
                     return leakStall(visit, next);
                 }
@@ -146,7 +150,7 @@ public final class LivenessCheck<S extends Object> {
             }
         } catch (Throwable e) {
             Liveness broken = visit.work > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
-            return exceptionStall(broken, describeWay(visit), e);
+            return exceptionStall(broken, describeStepsTo(visit), e);
         }
     }
 
@@ -160,7 +164,11 @@ public final class LivenessCheck<S extends Object> {
                 lastAttempt.get());
     }
 
-    /** Best-first search for an idle state. If there is none, returns the first state with the least work left. */
+    /**
+     * Searches best first for an idle state. If there is none, returns the first state with the least work left.
+     *
+     * @param seen receives the states that the search visits
+     */
     private Visit<S> searchIdleState(Visit<S> start, Set<S> seen) {
         Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.work));
         open.add(start);
@@ -187,8 +195,8 @@ public final class LivenessCheck<S extends Object> {
 
     /** The next enabled finishing step that was not yet tried in this node, or null. */
     private @Nullable Op nextStep(Visit<S> visit) {
-        while (visit.tried < finishingSteps.size()) {
-            Op step = finishingSteps.get(visit.tried++);
+        while (visit.stepsTried < finishingSteps.size()) {
+            Op step = finishingSteps.get(visit.stepsTried++);
             if (step.guard(visit.machine) == null && Finishing.counts(step, visit.machine)) {
                 return step;
             }
@@ -200,12 +208,12 @@ public final class LivenessCheck<S extends Object> {
      * The stall for work that cannot finish. Runs each enabled finishing step once more, to tell the user its result.
      * If all are rejected, that is a deadlock, and otherwise a livelock.
      *
-     * @param proven false if the search has stopped at its limit
+     * @param proven whether the search has visited all states; false if it has stopped at its limit
      */
     private Stall unfinishedStall(Visit<S> visit, boolean proven) {
         Set<String> attempts = new LinkedHashSet<>();
         boolean anyStepRuns = false;
-        visit.tried = 0;
+        visit.stepsTried = 0;
         for (Op step = nextStep(visit); step != null; step = nextStep(visit)) {
             Result result = attempt(visit, step).result();
             anyStepRuns |= !(result instanceof Result.Rejected);
@@ -214,8 +222,8 @@ public final class LivenessCheck<S extends Object> {
         String cause = attempts.isEmpty() ? "no step is enabled" : String.join(", ", attempts);
         String work = String.join(", ", Finishing.unfinished(visit.machine));
         String problem = (anyStepRuns ? "retried forever (" : "deadlocked (") + cause + ")";
-        Difference difference = new Difference(work + describeWay(visit), "finished", problem);
-        return new Stall(Liveness.CALLS_FINISH, difference, proven, stepsTo(visit, null));
+        Difference difference = new Difference(work + describeStepsTo(visit), "finished", problem);
+        return new Stall(Liveness.CALLS_FINISH, difference, proven, stepsTo(visit, /* next= */ null));
     }
 
     /**
@@ -232,15 +240,15 @@ public final class LivenessCheck<S extends Object> {
         if (left.isEmpty()) {
             return null;
         }
-        StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeWay(visit));
+        StatePath place = StatePath.named(StatePath.MEMORY_IN_USE + describeStepsTo(visit));
         Difference difference = new Difference(place, "none", String.join(", ", left));
-        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* proven= */ true, stepsTo(visit, null));
+        return new Stall(Liveness.TEARDOWN_FREES_ALL, difference, /* proven= */ true, stepsTo(visit, /* next= */ null));
     }
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */
-    private String describeWay(Visit<S> end) {
+    private String describeStepsTo(Visit<S> end) {
         List<String> names =
-                stepsTo(end, null).stream().map(step -> Ops.kindOf(step).name()).toList();
+                stepsTo(end, /* next= */ null).stream().map(step -> Ops.kindOf(step).name()).toList();
         return names.isEmpty() ? "" : " after " + String.join(", ", names);
     }
 

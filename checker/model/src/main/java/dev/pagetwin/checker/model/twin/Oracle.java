@@ -78,6 +78,7 @@ public final class Oracle {
     /** How often the last state met the precondition of each of {@link Invariants#ALL}. */
     private final long[] lastHits = new long[Invariants.ALL.size()];
 
+    /** The positions in {@link Invariants#ALL} of the invariants that a predicate accepts. */
     private static int[] indices(Predicate<Invariant> wanted) {
         return IntStream.range(0, Invariants.ALL.size())
                 .filter(i -> wanted.test(Invariants.ALL.get(i)))
@@ -122,9 +123,10 @@ public final class Oracle {
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
             int i = STATE_RULE_INDICES[rule];
             Checks checks = new Checks();
-            if (countsHolders || !Invariants.ALL.get(i).attributes().contains(Invariant.Attribute.COUNTS_HOLDERS)) {
+            if (countsHolders || !needsHolderCounts(Invariants.ALL.get(i))) {
                 STATE_RULES[rule].judge(m, accounting, checks);
             }
+            // reached() is how often the precondition was met.
             lastHits[i] = checks.reached();
             invariantHits[i] += lastHits[i];
             if (!checks.broken().isEmpty()) {
@@ -132,6 +134,11 @@ public final class Oracle {
             }
         }
         return broken;
+    }
+
+    /** Whether an invariant counts the holders of each page, such as the PTEs that map it. */
+    private static boolean needsHolderCounts(Invariant invariant) {
+        return invariant.attributes().contains(Invariant.Attribute.COUNTS_HOLDERS);
     }
 
     /** The names of the invariants of steps that a step violates, in catalogue order. */
@@ -146,8 +153,8 @@ public final class Oracle {
      */
     public List<String> judge(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
-        // A rejected step has not happened, and a bulk call is defined as a sequence of the operations that these rules
-        // describe.
+        // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. That is a whole
+        // system call over many pages, whereas the rules describe single operations.
         if (step.result() instanceof Result.Rejected || step.op() instanceof Bulk) {
             return broken;
         }

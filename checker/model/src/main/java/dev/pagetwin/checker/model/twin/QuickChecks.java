@@ -24,10 +24,12 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * {@link #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. No method passes on an
  * exception of the design: it is kept for that call.
  *
- * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes.
+ * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
+ * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
+ * TLB flushes.
  */
 public final class QuickChecks {
-    /** In place of a rejection's ordinal: the operation is enabled. */
+    /** The entry in the {@code reasons} of {@link #rejectsAlike} for an operation that the specification accepts. */
     public static final int ENABLED = -1;
 
     /** The value of {@link #step} for a wrong result or a violated monitor. */
@@ -36,7 +38,11 @@ public final class QuickChecks {
     private final Implementation impl;
     private final Kernel kernel;
     private final EventLog log;
+
+    /** Judges the events of a step, and remembers the verdict for each distinct log. */
     private final MonitorCache monitors;
+
+    /** Judges what is not cached: the invariants, and the events of a race's other CPU. */
     private final Oracle oracle = new Oracle();
 
     /** The {@code ResultCode} of the last step. */
@@ -59,14 +65,18 @@ public final class QuickChecks {
     // ---- results and hardware events
 
     /**
-     * Runs a step, and checks its result and hardware events. Returns the {@link Oracle#monitorsMet}, or
-     * {@link #WRONG}.
+     * Runs a step, and checks its result and hardware events.
+     *
+     * @param binding calls the kernel's method for this kind of operation
+     * @return {@link #WRONG} if a check fails; else one bit for each monitor that has applied, as in {@link
+     *     Oracle#monitorsMet}
      */
     public int step(Binding binding, Op op, Machine before, Result expected) {
         try {
             if (!Objects.equals(Abstraction.result(run(binding, op)), expected)) {
                 return WRONG;
             }
+            // Without events, no monitor applies.
             return log.isEmpty() ? 0 : monitors.judge(before, log);
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
@@ -114,7 +124,8 @@ public final class QuickChecks {
     }
 
     /**
-     * {@link #isRejected} for all operations that the specification rejects.
+     * Whether the implementation rejects, for the same reason, each of these operations that the specification rejects.
+     * The arguments are parallel arrays, because a search asks this in every state.
      *
      * @param ops operations, grouped by kind
      * @param bindings the binding of each operation
@@ -136,6 +147,7 @@ public final class QuickChecks {
         }
     }
 
+    /** Runs a step, and keeps its result code for {@link #judgeLastStep}. */
     private long run(Binding binding, Op op) {
         lastFailure = null;
         lastResultCode = impl.call(binding, op);
@@ -158,6 +170,7 @@ public final class QuickChecks {
             if (!impl.matchesExactly(spec) && !matchesWithTolerances(spec)) {
                 return false;
             }
+            // Throws if the kernel's data structures are inconsistent.
             kernel.checkRep();
             return impl.ownProperties().broken(spec).isEmpty();
         } catch (Throwable e) {
@@ -191,6 +204,7 @@ public final class QuickChecks {
             if (!impl.matchesExactly(spec)) {
                 return false;
             }
+            // Throws if the kernel's data structures are inconsistent.
             kernel.checkRep();
             return impl.ownProperties().broken(spec).isEmpty();
         } catch (Throwable e) {
@@ -213,7 +227,10 @@ public final class QuickChecks {
         }
     }
 
-    /** {@link Implementation#adopted}; null if a hook throws. */
+    /**
+     * Returns the specification's state with the implementation's choices, as {@link Implementation#adopted} does; null
+     * if the design throws.
+     */
     public @Nullable Machine adopted(Machine spec) {
         try {
             return impl.adopted(spec);

@@ -23,7 +23,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The rule by which a step passes or fails:
+ * Decides whether a step of an implementation agrees with the specification. For each step, it does this:
  *
  * <ol>
  *   <li>Run it on the implementation, and find the outcome that the specification has {@link Allowed}.
@@ -38,7 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
  * <em>promise</em> ({@link DesignPromise}) is something that every design must guarantee, whatever it chooses.
  * {@link Compare} selects how strict the comparison is: with {@code STATE} any difference fails, and with
- * {@code REFINEMENT} only a broken promise or property does.
+ * {@code REFINEMENT} only a broken promise or property does. {@code PROGRESS} also checks that all calls can still
+ * finish, and {@code RESULTS} compares only what the steps return.
  */
 public final class StepChecker {
     private final Implementation impl;
@@ -106,10 +107,12 @@ public final class StepChecker {
             return JudgedStep.passed(answer, spec, /* differs= */ false);
         }
 
+        // refines() means that the design may make other legal choices than the specification.
         Observed after = compare.refines() ? impl.observeActualTags(spec) : impl.observe(spec);
 
         List<String> broken = brokenInvariants(spec, after);
         if (op != null) {
+            // The step invariants must see the operation as the design has chosen to carry it out.
             Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
         }
@@ -130,10 +133,12 @@ public final class StepChecker {
         }
         // Throws if the kernel's data structures are inconsistent.
         impl.kernel().checkRep();
+        // The step has passed. Note whether the design has made another choice than the specification.
         boolean differs = allowed.byChoice() || !after.machine().equals(spec);
         return JudgedStep.passed(answer, impl.adopted(after.machine()), differs);
     }
 
+    /** The differences in the result and, unless only results are compared, in the state. */
     private List<Difference> differences(Allowed allowed, Result answer, Observed after) {
         List<Difference> differences = new ArrayList<>();
         if (!answer.equals(allowed.result())) {
@@ -145,7 +150,10 @@ public final class StepChecker {
         return differences;
     }
 
-    /** The name of the promise that a design breaks; none if it differs from the specification only by its choices. */
+    /**
+     * Returns the name of the promise that a design breaks, as a list of one. Empty if the design differs from the
+     * specification only by its legal choices.
+     */
     private static List<String> brokenPromise(Allowed allowed, Result answer, Observed after) {
         DesignPromise promise = answer.equals(allowed.result())
                 ? Refinement.brokenBy(allowed.machine(), after.machine())
@@ -176,7 +184,8 @@ public final class StepChecker {
             changes.add(new Difference(change.place().below("between steps"), change.spec(), change.impl()));
         }
         Kernel kernel = impl.kernel();
-        boolean keepsSnapshot = op.guard(before) != null && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
+        boolean isRejected = op.guard(before) != null;
+        boolean keepsSnapshot = isRejected && !ModelSize.isLarge(before.bounds()) && kernel.canSnapshot();
         Snapshot beforeRejection = keepsSnapshot ? kernel.snapshot() : null;
 
         JudgedStep judged = judge(op, before, impl.run(op), number);

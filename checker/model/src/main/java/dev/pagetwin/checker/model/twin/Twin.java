@@ -24,15 +24,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * invariants, the monitors (rules about PTE writes, TLB flushes and other hardware events) and the implementation's
  * internal consistency. The first failure, called a {@link Divergence}, ends the run.
  *
- * <p>The specification leaves some choices to a design, such as when it restores tags. If the design makes another
- * legal choice than the reference implementation, the specification <em>adopts</em> it: the next step starts from the
- * state that the design has chosen.
+ * <p>The specification leaves some choices to the <em>design</em>, the scheme for managing memory tags, such as when it
+ * restores tags. If the design makes another legal choice than the reference implementation, the specification
+ * <em>adopts</em> it: the next step starts from the state that the design has chosen.
  */
 @API(status = API.Status.MAINTAINED, since = "1.0")
 public final class Twin {
-    /** Null if the caller has booted the kernel. */
+    /** The design under test; null if the caller has booted the kernel. */
     private final @Nullable Design design;
 
+    /** What is compared after each step. */
     private final Compare compare;
 
     /** Is told about each step, to measure coverage. */
@@ -42,7 +43,11 @@ public final class Twin {
     private final Oracle oracle = new Oracle();
 
     private final Implementation impl;
+
+    /** Runs a step with every check. */
     private final StepChecker checker;
+
+    /** Runs a step with fewer checks, for long runs. */
     private final RunShortcuts shortcuts;
 
     /** The specification's current state. */
@@ -89,6 +94,10 @@ public final class Twin {
         this.shortcuts = new RunShortcuts(impl, compare, oracle, checker);
     }
 
+    /**
+     * Boots a design. A hang, or a crash in the reference implementation, becomes an {@link UnshrunkFailure}: a failure
+     * without steps that could be shrunk.
+     */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
         Watchdog.follow(loop -> {
             throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.hangIn(loop));
@@ -186,7 +195,8 @@ public final class Twin {
      */
     public @Nullable Divergence step(Op op) {
         Op taken = beginStep(op);
-        return reportConditions(finishStep(taken, checker.step(taken, machine, ops.size())));
+        JudgedStep judged = checker.step(taken, machine, ops.size());
+        return reportConditions(finishStep(taken, judged));
     }
 
     /**
@@ -200,13 +210,14 @@ public final class Twin {
             return step(op);
         }
         Op taken = beginStep(op);
-        return reportConditions(finishStep(taken, shortcuts.stepQuickly(taken, machine, ops.size())));
+        JudgedStep judged = shortcuts.stepQuickly(taken, machine, ops.size());
+        return reportConditions(finishStep(taken, judged));
     }
 
     /**
-     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepBriefly}. A bulk call and
-     * a step that races with a memory access get {@link #stepQuickly} instead, because their effects show only in the
-     * whole state.
+     * Like {@link #step}, but does not compare the whole states; see {@link RunShortcuts#stepBriefly}. A bulk call (a
+     * whole system call over many pages) and a step that races with a memory access get {@link #stepQuickly} instead,
+     * because their effects show only in the whole state.
      */
     @Nullable
     Divergence stepBriefly(Op op) {
@@ -232,6 +243,7 @@ public final class Twin {
             throw new IllegalStateException("the run is over");
         }
         ops.add(op);
+        // A race needs a single step that the specification accepts, and a comparison of states to show its effect.
         boolean canRace = op instanceof Raced raced
                 && !(raced.alone() instanceof Bulk)
                 && compare != Compare.RESULTS
@@ -261,7 +273,8 @@ public final class Twin {
     }
 
     /**
-     * Unless the step has failed, tells the observer which of the design's "sometimes" conditions hold now. Returns
+     * Unless the step has failed, tells the observer which of the design's "sometimes" conditions hold now. These are
+     * situations that its author wants the search to reach at least once. Returns
      * {@code failure} unchanged.
      */
     private @Nullable Divergence reportConditions(@Nullable Divergence failure) {

@@ -25,6 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * that falls short, the reuse of a frame, the return to user space) in numbered order. Each event has its description,
  * a line with the page table entry after it, a line with the translations that a TLB may then hold, and its kernel
  * stack.
+ *
+ * <p>A <i>shortfall</i> is the reason why a flush has not removed the old translation. In Arm's terms, a TLBI is the
+ * instruction that invalidates TLB entries, a DSB is the barrier that waits for it, and an ASID names an address space.
  */
 public final class BreachReport {
     // The positions in a recorded stack.
@@ -32,6 +35,7 @@ public final class BreachReport {
     private static final int LINK_REGISTER = 1;
     private static final int FIRST_RETURN_ADDRESS = 2;
 
+    // The labels of an event's second and third line.
     private static final String TABLE = "   page table: ";
     private static final String TLB = "   TLB may hold: ";
 
@@ -45,6 +49,9 @@ public final class BreachReport {
      * @param tlb the translations that a TLB may hold
      */
     public record Event(String what, String table, List<String> tlb) {
+        /**
+         * Reads an event from a match of {@link #EVENT}. The old entry, which may follow the current one, is dropped.
+         */
         private static Event of(MatchResult match) {
             String current = String.valueOf(match.group(2)).split("; was ")[0];
             List<String> held = List.of(String.valueOf(match.group(3)).split("; and "));
@@ -58,7 +65,11 @@ public final class BreachReport {
     private final Function<MmuEvent, MmuTrace.Origin> origins;
     private final Symbols symbols;
     private final int pageSize;
+
+    /** The lines of the report so far. */
     private final List<String> lines = new ArrayList<>();
+
+    /** The number of events in {@link #lines}. */
     private int eventCount;
 
     private BreachReport(Breach breach, Function<MmuEvent, MmuTrace.Origin> origins, Symbols symbols) {
@@ -78,7 +89,7 @@ public final class BreachReport {
         int call = otherCall == 0 || store.call() == 0 ? otherCall : Math.max(otherCall, store.call());
         return Failure.ofBreach(
                 breach.rule().title(),
-                symbols.function(store.stack()[0]),
+                symbols.function(store.stack()[PROGRAM_COUNTER]),
                 call,
                 report.message(),
                 report.detail());
@@ -115,12 +126,13 @@ public final class BreachReport {
     /** Returns the numbered events. */
     private String detail() {
         Stored store = breach.store();
-        addEventBeforeStore(text(store.was()));
+        addEventBeforeStore(describeEntry(store.was()));
         addEvent(
                 store,
                 describe(store),
-                text(store.now()) + "; was " + text(store.was()),
+                describeEntry(store.now()) + "; was " + describeEntry(store.was()),
                 describeBoth(store.was(), store.now()));
+        // For some rules the store alone is the breach, and is its own "other" event.
         if (breach.other() != store) {
             addEventsAfterStore(store);
         }
@@ -141,7 +153,7 @@ public final class BreachReport {
     private void addEventsAfterStore(Stored store) {
         MmuEvent other = breach.other();
         Breach.Shortfall shortfall = breach.shortfall();
-        String table = text(store.now());
+        String table = describeEntry(store.now());
         String staleTlb = describeBoth(store.was(), store.now());
         if (shortfall != null) {
             Invalidated flush = breach.flush();
@@ -151,7 +163,7 @@ public final class BreachReport {
             addEvent(
                     second,
                     describe(second),
-                    text(second.now()),
+                    describeEntry(second.now()),
                     describeBoth(shortfall == null ? null : store.was(), second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
@@ -197,9 +209,11 @@ public final class BreachReport {
     private boolean isLinkRegisterRedundant(long[] stack) {
         long link = stack[LINK_REGISTER];
         boolean pointsIntoSameFunction = symbols.function(link).equals(symbols.function(stack[PROGRAM_COUNTER]));
-        return pointsIntoSameFunction || stack.length > FIRST_RETURN_ADDRESS && link == stack[FIRST_RETURN_ADDRESS];
+        boolean repeatsReturnAddress = stack.length > FIRST_RETURN_ADDRESS && link == stack[FIRST_RETURN_ADDRESS];
+        return pointsIntoSameFunction || repeatsReturnAddress;
     }
 
+    /** Describes a store, as in "a store clears the PTE of 0x1000 in ASID 2". */
     private String describe(Stored store) {
         Entry entry = store.entry();
         String subject = breach.rule() == MmuRule.NO_LOST_DIRTY_BIT ? "a plain store" : "a store";
@@ -214,11 +228,13 @@ public final class BreachReport {
         return store.was() == null ? "sets" : "changes";
     }
 
+    /** Names the level of an entry by the number of pages that it covers. */
     private String level(Entry entry) {
         if (entry.pages() == 1) {
             return "the PTE";
         }
-        return entry.pages() == pageSize / Long.BYTES ? "the PMD" : "an upper entry";
+        int ptesPerTable = pageSize / Long.BYTES;
+        return entry.pages() == ptesPerTable ? "the PMD" : "an upper entry";
     }
 
     /** Says why a TLB invalidation does not remove the stale translation. */
@@ -239,21 +255,24 @@ public final class BreachReport {
     /** Describes the pages and the address space that a TLB invalidation covers. */
     private String scope(Invalidated flush) {
         String space = flush.asid() == Invalidated.ANY ? "every ASID" : "ASID " + flush.asid();
-        return flush.end() == Long.MAX_VALUE
-                ? space
-                : Phrases.count(Math.max(0, flush.end() - flush.first()), "page") + " at "
-                        + hex(flush.first() * pageSize) + " in " + space;
+        boolean coversAllPages = flush.end() == Long.MAX_VALUE;
+        if (coversAllPages) {
+            return space;
+        }
+        long pages = Math.max(0, flush.end() - flush.first());
+        return Phrases.count(pages, "page") + " at " + hex(flush.first() * pageSize) + " in " + space;
     }
 
     /** Describes a TLB that may hold an old entry beside the present one. */
     private static String describeBoth(@Nullable Descriptor old, @Nullable Descriptor now) {
         if (old == null) {
-            return text(now);
+            return describeEntry(now);
         }
-        return now == null ? text(old) : text(old) + "; and " + text(now);
+        return now == null ? describeEntry(old) : describeEntry(old) + "; and " + describeEntry(now);
     }
 
-    private static String text(@Nullable Descriptor entry) {
+    /** Describes a page table entry, as in "frame 0x4a2 dirty tagged". Null stands for an invalid entry. */
+    private static String describeEntry(@Nullable Descriptor entry) {
         if (entry == null) {
             return "nothing";
         }
@@ -269,6 +288,7 @@ public final class BreachReport {
                 + (entry.contiguous() ? " cont" : "");
     }
 
+    /** The access that an entry gives to user space. A writable entry is called "dirty" or "clean". */
     private static String permission(Descriptor entry) {
         if (!entry.user()) {
             return "no-access";

@@ -38,6 +38,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CallJudge {
     private static final int SIGKILL = 9;
+    
+    // The results of a system call that has failed with these errors.
     private static final long EIO = -5;
     private static final long ENOMEM = -12;
     private static final long EFAULT = -14;
@@ -52,6 +54,8 @@ final class CallJudge {
 
     /** The cached judgement of each paused trace. */
     private final Map<Trace, Prefix> prefixes;
+
+    /** See {@link #checksMade()}. */
     private final Map<String, Long> checksMade = new HashMap<>();
 
     /** The part of the program that has passed. */
@@ -60,6 +64,9 @@ final class CallJudge {
     /**
      * The judgement of the first steps of a program, all of which have passed.
      *
+     * @param steps the number of these steps
+     * @param calls the number of calls in them
+     * @param oracle the specification's state after them
      * @param tables the page tables after the last of the steps; null if they or the VMAs are not known
      */
     record Prefix(
@@ -75,12 +82,13 @@ final class CallJudge {
         this.trace = trace;
         this.pageSize = pageSize;
         this.prefixes = prefixes;
+        // If this trace continues a paused one with the same setup, start from the judgement of that.
         Trace earlier = trace.earlier();
         Prefix cached = earlier == null ? null : prefixes.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
             this.passed = cached;
         } else {
-            this.passed = new Prefix(0, 0, SyscallOracle.initial(program.setup()), null);
+            this.passed = new Prefix(/* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* tables= */ null);
         }
     }
 
@@ -96,6 +104,7 @@ final class CallJudge {
             if (!trace.errors().isEmpty()) {
                 return abandonedByExecutor();
             }
+            // The largest hugetlb pages do not fit into the default RAM.
             boolean needsRam = program.setup().get(Arg.HUGETLB) == Arg.HUGETLB.max() && !program.uses(Arg.RAM);
             String error = setup == null ? "" : " (" + Errno.text(setup.seen().result()) + ")";
             return abandoned("the kernel refused the setup" + error + (needsRam ? "; it needs ram=gigantic" : ""));
@@ -118,6 +127,7 @@ final class CallJudge {
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
     private @Nullable Outcome judgeStep(Step step) {
+        // In an "unchecked" program the results are not judged, but later calls still need the child of a fork.
         if (program.setup().has(Arg.UNCHECKED) && forkFailed(step)) {
             return abandoned("fork failed");
         }
@@ -127,9 +137,9 @@ final class CallJudge {
             if (completion == null) {
                 return judgeMissingResult();
             }
-            if (call.type().access()
-                    && !call.has(Arg.KILL)
-                    && completion.seen().pages().size() != call.len()) {
+            // An access reports one observation for each of its pages, unless a signal is sent to interrupt it.
+            boolean reportsEachPage = call.type().access() && !call.has(Arg.KILL);
+            if (reportsEachPage && completion.seen().pages().size() != call.len()) {
                 return abandoned("the executor could not prepare " + call.type().text());
             }
             observations.add(completion.seen());
@@ -148,6 +158,7 @@ final class CallJudge {
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {
+            // The page tables before the step tell which invariants its reads have tested.
             before.count(step.first(), this::countCheck);
         }
         long[] descriptors = checksPageTables ? trace.pageTables(nextCall()) : null;
@@ -164,7 +175,8 @@ final class CallJudge {
             return failed(paging);
         }
         int calls = passed.calls() + step.calls().size();
-        passed = new Prefix(passed.steps() + 1, calls, oracle, program.setup().has(Arg.UNCHECKED) ? null : after);
+        boolean knowsVmas = !program.setup().has(Arg.UNCHECKED);
+        passed = new Prefix(passed.steps() + 1, calls, oracle, knowsVmas ? after : null);
         return null;
     }
 
@@ -217,7 +229,7 @@ final class CallJudge {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
             return null;
         }
-        // Released kernels leak reservations, which the leak counters report.
+        // Released kernels leak hugetlb reservations, so the pool can run out. The leak check reports that by itself.
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
             return "the hugetlb pool ran out";
         }
@@ -230,7 +242,7 @@ final class CallJudge {
     /** Returns the outcome for a call that never reported a result. Only the unexplained death of a process fails. */
     private Outcome judgeMissingResult() {
         // A wait status has the exit code in its second byte.
-        boolean exitedAfterError = trace.waitStatus() == Protocol.EXIT_AFTER_ERROR << Byte.SIZE;
+        boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
         boolean diedUnexpectedly = trace.end() == Trace.End.DIED && !exitedAfterError;
         if (!trace.errors().isEmpty() && !diedUnexpectedly) {
             return abandonedByExecutor();
@@ -255,6 +267,7 @@ final class CallJudge {
         return abandoned(trace.errors().get(0).toString());
     }
 
+    /** The outcome of a run that neither passes nor fails. */
     private Outcome abandoned(String reason) {
         return new Outcome(program, trace, passed.calls(), List.of(), reason);
     }

@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class LeakDetector {
     /**
-     * The number of readings that screen a batch of programs. One more run of the batch costs far less than a needless
-     * search for the program that leaks.
+     * The number of readings in the quick check of a batch of programs. A third reading costs one more run of the
+     * batch. That is far less than a needless search for the program that leaks.
      */
     static final int BATCH_READINGS = 3;
 
@@ -37,8 +37,8 @@ final class LeakDetector {
      * How often the programs run before each reading after the first {@link #BATCH_READINGS}.
      *
      * <p>One run could miss a leak on an error path. A reading frees empty slabs, and leaked objects fill the others.
-     * The next run must then allocate a page for a new slab, so its {@code fail-nth} hits another allocation and leaks
-     * nothing.
+     * The next run must then allocate a page for a new slab. That shifts the count of allocations, so that the injected
+     * failure ({@code fail-nth}) hits another one, and nothing leaks.
      */
     private static final int RUNS_PER_LATE_READING = 3;
 
@@ -46,7 +46,11 @@ final class LeakDetector {
 
     /** The counters of an idle kernel, for each setup. */
     private final Map<Call, Usage> idleUsage;
+
+    /** The programs that are repeated. One <i>run</i> executes all of them in their order. */
     private final List<Program> programs;
+
+    /** The setup of the last program, that is its settings, such as the swap device. */
     private final Call lastSetup;
 
     /**
@@ -78,17 +82,23 @@ final class LeakDetector {
         Call idleSetup = plainSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
         boolean idleReadingResetsVm = !idleUsage.containsKey(idleSetup);
         Usage drift = first.usage().since(usageWhenIdle(idleSetup));
+        // Some programs move a counter for good reasons. Drop those counters.
         for (Program program : programs) {
             drift.counters().keySet().removeIf(counter -> !counter.countsWith(program));
         }
-        if (readings < 2 || drift.counters().keySet().stream().noneMatch(needsConfirmation)) {
-            return new Reading(drift, null);
+        if (readings < 2 || !hasSuspect(drift, needsConfirmation)) {
+            return new Reading(drift, /* crash= */ null);
         }
         // Measuring the idle kernel has discarded the state after the first run. Get back to that state.
         if (idleReadingResetsVm) {
             runner.withoutAccounting(this::runAndRead);
         }
         return confirm(drift, readings, needsConfirmation);
+    }
+
+    /** Whether one of the counters that have drifted needs further readings. */
+    private static boolean hasSuspect(Usage drift, Predicate<LeakCounter> needsConfirmation) {
+        return drift.counters().keySet().stream().anyMatch(needsConfirmation);
     }
 
     /** Takes the readings from the second on, and removes from {@code drift} the counters that come to rest. */
@@ -102,7 +112,7 @@ final class LeakDetector {
             return previous;
         }
         int runsSoFar = 1;
-        for (int number = 2; number <= readings && smallestDrift.keySet().stream().anyMatch(needsConfirmation); number++) {
+        for (int number = 2; number <= readings && hasSuspect(drift, needsConfirmation); number++) {
             int runs = number <= BATCH_READINGS ? 1 : RUNS_PER_LATE_READING;
             Reading current = repeatAndRead(runsSoFar, runs);
             if (current.crash() != null) {
@@ -114,7 +124,7 @@ final class LeakDetector {
             runsSoFar += runs;
             previous = current;
         }
-        return new Reading(drift, null);
+        return new Reading(drift, /* crash= */ null);
     }
 
     /**
@@ -144,7 +154,7 @@ final class LeakDetector {
     /** Whether a counter still drifts once the programs have run {@code runs} times from the initial state. */
     CacheGrowth growthAfter(LeakCounter counter, int runs) {
         runner.reset(programs.get(0).setup());
-        Reading filled = repeatAndRead(0, runs);
+        Reading filled = repeatAndRead(/* runsSoFar= */ 0, runs);
         if (filled.crash() != null) {
             return CacheGrowth.UNKNOWN;
         }
@@ -161,7 +171,7 @@ final class LeakDetector {
     @Nullable
     Reading runFromStart() {
         runner.reset(programs.get(0).setup());
-        return runOnce(0);
+        return runOnce(/* runsSoFar= */ 0);
     }
 
     /** Runs the programs once from the initial state, and reads the counters. */

@@ -28,7 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       tests. For example, a read of a page that is not present tests {@code NoLostData}.
  * </ul>
  *
- * <p>A <i>page</i> of a program is a base page or, with hugetlb, a huge page that spans many descriptors.
+ * <p>A <i>descriptor</i> is Arm's term for the 64-bit value of an entry. A <i>page</i> of a program is a base page or,
+ * with hugetlb, a huge page that spans many descriptors.
  *
  * @param descriptors one for each base page under test
  * @param memory the VMAs that the specification expects
@@ -55,6 +56,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         NOT_PRESENT("was not present", "NoLostData", "NoLostTags"),
         EMPTY("had an empty PTE", "EmptyEntryReadsZero", "EmptyEntryReadsZero");
 
+        /** Completes "it ..." in the message of a failure. */
         private final String text;
         private final String dataInvariant;
         private final String tagInvariant;
@@ -66,6 +68,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         }
     }
 
+    /** Collects the names for {@link #CHECKED}. */
     private static List<String> checkedNames() {
         Set<String> names = new LinkedHashSet<>();
         for (ContpteRule rule : ContpteRule.values()) {
@@ -79,7 +82,10 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return List.copyOf(names);
     }
 
-    /** The order of the program's pages, which is 0 without hugetlb. */
+    /**
+     * The order of the program's pages, which is 0 without hugetlb. Shifting the number of a page left by this gives
+     * the index of its first descriptor.
+     */
     private int order() {
         return memory.setup().get(Arg.HUGETLB);
     }
@@ -110,13 +116,15 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         int blockSize = Capabilities.blockPages(pageSize);
         // Contpte blocks are aligned to this index, which need not be the start of the program's pages.
         int tableBoundary = memory.setup().get(Arg.BELOW) << order();
+        // The end of the last contpte block that was checked.
         int blockEnd = 0;
         for (int i = 0; i < end; i++) {
             int page = i >> order();
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
-            String wrong = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
-            if (wrong != null) {
-                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + wrong);
+            // A PTE that gives user space no access fits any VMA.
+            String conflict = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
+            if (conflict != null) {
+                return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
             if (i >= blockEnd && contiguous(descriptors[i])) {
                 int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
@@ -134,10 +142,12 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /** Checks that the entries of each hugetlb page agree with each other. */
     private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
+        int descriptorsPerPage = 1 << order();
         for (int page = 0; page < pages; page++) {
-            if (HugetlbRule.applies(descriptors[page << order()])) {
+            int first = page * descriptorsPerPage;
+            if (HugetlbRule.applies(descriptors[first])) {
                 reached.accept(HugetlbRule.TITLE);
-                if (!HugetlbRule.holds(descriptors, page << order(), 1 << order())) {
+                if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {
                     String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
                     return Failure.ofInvariant(HugetlbRule.TITLE, call, message);
                 }
@@ -221,25 +231,24 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      */
     private @Nullable PteState stateOf(Call next, int page) {
         int va = next.va() + page;
-        if (next.mm() != mm
-                || !next.type().takes(Arg.VA)
-                || next.has(Arg.RACE)
-                || va << order() >= descriptors.length) {
+        int index = va << order();
+        if (next.mm() != mm || !next.type().takes(Arg.VA) || next.has(Arg.RACE) || index >= descriptors.length) {
             return null;
         }
         Vma vma = memory.vma(mm, va);
-        long descriptor = descriptors[va << order()];
+        long descriptor = descriptors[index];
         if (!vma.permits(Vma.Flag.READ)) {
             return null;
         }
         Descriptor pte = MmuTrace.leaf(descriptor, pageSize);
         if (pte != null) {
-            // In the VMAs of a checked program, no other page is special.
+            // In the VMAs of a checked program, only the zero page has PTE_SPECIAL.
             if (pte.special()) {
                 return PteState.ZERO_PAGE;
             }
             return vma.shared() ? PteState.SHARED_PTE : PteState.PRIVATE_PTE;
         }
+        // An invalid PTE that is not 0 is a swap entry or the like. A file may have the page without any PTE.
         return descriptor != 0 || vma.fileBacked() ? PteState.NOT_PRESENT : PteState.EMPTY;
     }
 }

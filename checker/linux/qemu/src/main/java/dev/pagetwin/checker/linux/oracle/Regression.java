@@ -29,6 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one.
  * </ul>
  *
+ * <p>A run <i>ends early</i> if it is abandoned, which means that it neither passes nor fails. The kernel may have
+ * refused the setup, for example.
+ *
  * <p>A run on the base costs time, so callers first ask {@link #possible}, and only then {@link #between}.
  */
 public final class Regression {
@@ -58,11 +61,13 @@ public final class Regression {
     /** Whether the specification allows what a call has observed, although the base may do better. */
     private static boolean needsComparison(Program program, Call call, Observation seen) {
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
+        // In an "unchecked" program, the specification does not judge what an access reads.
         boolean uncheckedAccess = program.setup().has(Arg.UNCHECKED) && call.type().access();
         boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
     }
 
+    /** The run's failure if that is a broken paging rule, and else null. */
     private static @Nullable Failure brokenPagingRule(Outcome outcome) {
         Failure failure = outcome.failure();
         return failure != null && PagingRules.isBroken(failure) ? failure : null;
@@ -76,8 +81,9 @@ public final class Regression {
         Program program = outcome.program();
         List<Call> startedCalls = program.calls()
                 .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
+        // The setup is call 0.
         Trace.Completion setup = outcome.trace().completion(0);
-        // Whether the pool gets its huge pages depends on the frames that are free.
+        // The hugetlb pool may fail to get its pages by chance, since that depends on which frames are free.
         boolean lacksHugePages = program.setup().has(Arg.HUGETLB)
                 && setup != null
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
@@ -91,9 +97,14 @@ public final class Regression {
         return failure.kind() == Failure.Kind.REGRESSION && failure.call() == 0;
     }
 
+    /** The failure for a program that ends early on the patched kernel alone. */
     private static Failure earlyEnd(Outcome patched) {
         String reason = String.valueOf(patched.abandoned());
-        return new Failure(Failure.Kind.REGRESSION, reason, 0, "the program completes only on the base", "", null, 0);
+        return failure(reason, /* call= */ 0, "the program completes only on the base", /* mismatch= */ null);
+    }
+
+    private static Failure failure(String title, int call, String message, Violation.@Nullable Mismatch mismatch) {
+        return new Failure(Failure.Kind.REGRESSION, title, call, message, /* detail= */ "", mismatch, /* amount= */ 0);
     }
 
     /** Whether each call of a run has returned without an error or a signal. */
@@ -124,7 +135,8 @@ public final class Regression {
             return null;
         }
         String title = title(patched.program().calls().get(violation.call()), mismatch);
-        return new Failure(Failure.Kind.REGRESSION, title, violation.call() + 1, violation.getMessage(), "", mismatch, 0);
+        // A violation counts calls from 0, and a failure from 1.
+        return failure(title, violation.call() + 1, violation.getMessage(), mismatch);
     }
 
     /** Whether the base's own value is garbage. In the mismatch of a comparison, the allowed value is the base's. */
@@ -186,9 +198,11 @@ public final class Regression {
 
     /** The number of calls before the first failure. A failure that names no call may have come from any. */
     private static int callsBeforeFailure(Outcome outcome) {
-        return outcome.failures().stream()
-                .mapToInt(failure -> Math.max(0, failure.call() - 1))
-                .reduce(outcome.program().calls().size(), Math::min);
+        int calls = outcome.program().calls().size();
+        for (Failure failure : outcome.failures()) {
+            calls = Math.min(calls, Math.max(0, failure.call() - 1));
+        }
+        return calls;
     }
 
     /** Returns what each call before the first failure has observed, in a form that can be compared between kernels. */
@@ -216,12 +230,13 @@ public final class Regression {
         Content content = Content.ZERO;
         for (Field field : Field.values()) {
             if (access.fault() == Fault.NONE && call.type().reads(field)) {
+                // A call reads either the one granule that it names, or the whole page.
                 int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
                 content = content.with(
                         field,
                         call.get(Arg.GRANULE),
                         count,
-                        at -> access.content().get(field, at));
+                        granule -> access.content().get(field, granule));
             }
         }
         return new Observation.Access(access.fault(), content);

@@ -38,16 +38,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * run as on the model. Only those run that declare that a kernel's state suffices for them. A failure is then described
  * in the guest's terms again.
  *
+ * <p>An <i>invariant</i> is a rule about one state, and a <i>monitor</i> is a rule about hardware events. Here the
+ * monitors get made-up events that describe the contpte blocks of the state.
+ *
  * @param reached how often each invariant's precondition held, by its name
  * @param failure the first broken invariant, or null
  */
 public record StateChecks(
         Map<String, Long> reached, @Nullable Failure failure) {
+    /** The result if no state was read. */
     static final StateChecks NONE = new StateChecks(Map.of(), null);
 
     /** The invariants that are checked, each with the part of the state that must be read for it. */
     public static final Map<String, Part> CHECKED = partsByInvariant();
 
+    /** The invariants that are named in {@link #CHECKED}. */
     private static final List<Invariant> INVARIANTS = Invariants.ALL.stream()
             .filter(property -> CHECKED.containsKey(property.name()))
             .toList();
@@ -57,10 +62,13 @@ public record StateChecks(
             .filter(property -> property.name().equals("PmdMapsOneFolio"))
             .findFirst()
             .orElseThrow();
+
+    /** The monitors that are named in {@link #CHECKED}. */
     private static final List<Monitor> MONITORS = Monitors.ALL.stream()
             .filter(property -> CHECKED.containsKey(property.name()))
             .toList();
 
+    /** Builds {@link #CHECKED} from what each invariant and monitor declares that it needs of a kernel. */
     private static Map<String, Part> partsByInvariant() {
         Map<String, KernelCheck> declared = new HashMap<>();
         Invariants.ALL.forEach(invariant -> declared.put(invariant.name(), invariant.onKernels()));
@@ -202,6 +210,7 @@ public record StateChecks(
                 .toList();
     }
 
+    /** The failure for a broken invariant, whose message says what was found and then states the rule. */
     private static Failure failure(int call, String name, String found, String sentence) {
         return Failure.ofInvariant(name, call, found + ". " + sentence);
     }
@@ -261,6 +270,7 @@ public record StateChecks(
         return "";
     }
 
+    /** Describes a frame with its flags, its counts and the number of PTEs that map it. */
     private static String describe(GuestState guest, Frame frame) {
         long mappings = guest.mappings().stream()
                 .filter(mapping -> mapping.pfn() == frame.pfn())
@@ -275,6 +285,7 @@ public record StateChecks(
                 + Phrases.count(mappings, "PTE");
     }
 
+    /** Describes a swap slot with its state, its count and the number of PTEs that refer to it. */
     private static String describe(GuestState guest, GuestState.Slot slot) {
         long entries = guest.mappings().stream()
                 .filter(mapping -> mapping.slot() == slot.entry())

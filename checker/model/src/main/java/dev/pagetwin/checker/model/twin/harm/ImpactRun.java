@@ -26,7 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Continues a run past its first divergence, to find the effect that a user would see, such as lost data or tags. A
- * divergence may be only a wrong flag, and a report is more useful if it says what that leads to.
+ * <em>divergence</em> is a difference between the implementation and the specification. It may be only a wrong flag,
+ * and a report is more useful if it says what that leads to.
  *
  * <p>From the divergence on, the two sides are no longer compared. Instead, after each step:
  *
@@ -43,15 +44,18 @@ public final class ImpactRun {
     /** User-space calls that never change stored values, even if they succeed when they should fail. */
     private static final Set<String> CALLS_THAT_STORE_NOTHING = Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
 
-    /** The text of the result that asks for a retry. */
+    /** The text of the result that asks for a retry. A {@link Divergence} records results as text. */
     private static final String AGAIN = "failed EAGAIN";
 
     private final Implementation impl;
+
+    /** The data and tags that each process has stored itself. */
     private final Stores stores;
 
     /** The implementation's current state, with the specification's record of stores. */
     private Machine machine;
 
+    /** The user-visible effect of the last step, or null if it has none. */
     private @Nullable Harm harm;
 
     private ImpactRun(Implementation impl, Stores stores, Machine machine, @Nullable Harm harm) {
@@ -95,6 +99,7 @@ public final class ImpactRun {
         return impact;
     }
 
+    /** Boots a run that compares states, even if the original one has compared only results. */
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
         return new LiveRun(
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
@@ -103,6 +108,7 @@ public final class ImpactRun {
     /** Takes over from a twin whose last step, {@code op}, has diverged. */
     private static @Nullable ImpactRun atDivergence(Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.PROGRESS) {
+            // A call cannot finish, or teardown leaks. The name of the broken property says which.
             return new ImpactRun(
                     twin.implementation(),
                     stores,
@@ -122,25 +128,26 @@ public final class ImpactRun {
      * Looks for harm in the step that the implementation has just run. Returns the run in its new state, or null if it
      * has become inconclusive.
      *
-     * @param spec the specification's outcome of the step
-     * @param answer the text of the implementation's result
+     * @param specOutcome the specification's outcome of the step
+     * @param implResult the text of the implementation's result
      */
     private static @Nullable ImpactRun afterStep(
-            Implementation impl, Stores stores, Op op, Machine before, Outcome spec, String answer) {
-        boolean returnsValueToUser = Ops.kindOf(op).actor() != Actor.KERNEL && spec.result() instanceof Result.Value;
-        if (returnsValueToUser && !answer.equals(spec.result().text())) {
+            Implementation impl, Stores stores, Op op, Machine before, Outcome specOutcome, String implResult) {
+        boolean returnsValueToUser = Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
+        if (returnsValueToUser && !implResult.equals(specOutcome.result().text())) {
             return new ImpactRun(
                     impl,
                     stores,
                     before,
-                    HarmFinder.wrongResult(Ops.kindOf(op).name(), spec.result().text(), answer));
+                    HarmFinder.wrongResult(Ops.kindOf(op).name(), specOutcome.result().text(), implResult));
         }
-        boolean ignoredExtraReference = hasExtraReference(op) && spec.result() instanceof Result.Failed && answer.equals(Result.OK.text());
+        // The step had to fail because someone else holds the page, but the implementation has gone ahead.
+        boolean ignoredExtraReference = hasExtraReference(op) && specOutcome.result() instanceof Result.Failed && implResult.equals(Result.OK.text());
         if (ignoredExtraReference) {
             return new ImpactRun(
                     impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
         }
-        Machine validRecord = findValidRecord(op, before, spec, answer);
+        Machine validRecord = findValidRecord(op, before, specOutcome, implResult);
         if (validRecord == null) {
             return null;
         }
@@ -155,7 +162,10 @@ public final class ImpactRun {
         }
     }
 
-    /** The potential user-visible effect of a run that diverges at its last step with no loss yet; null if none. */
+    /**
+     * Returns the harm that could follow from a run which diverges at its last step, although nothing is lost yet.
+     * Returns null if there is none, or if the run does not diverge there.
+     */
     public static @Nullable Harm risk(Bounds bounds, Design design, Compare compare, List<Op> ops) {
         LiveRun run = boot(bounds, design, compare).replaying(ops.size());
         Twin twin = run.twin();
@@ -171,19 +181,20 @@ public final class ImpactRun {
             return null;
         }
         String expected = twin.result().text();
-        String answer = divergence.implResult(expected);
+        String implResult = divergence.implResult(expected);
         Implementation impl = twin.implementation();
         try {
             Machine now = impl.machine(twin.machine());
             // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
-            boolean retriesWrongly = answer.equals(AGAIN) && !expected.equals(AGAIN);
+            boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
             if (retriesWrongly && statesBeforeSteps.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             boolean bothFailed =
-                    ValueText.result(answer) instanceof Result.Failed && twin.result() instanceof Result.Failed;
-            boolean sameResult = answer.equals(expected) || bothFailed;
-            return HarmFinder.findRisk(statesBeforeSteps.get(statesBeforeSteps.size() - 1), twin.machine(), now, impl.accounting(now), stores, sameResult);
+                    ValueText.result(implResult) instanceof Result.Failed && twin.result() instanceof Result.Failed;
+            boolean sameResult = implResult.equals(expected) || bothFailed;
+            Machine beforeLastStep = statesBeforeSteps.get(statesBeforeSteps.size() - 1);
+            return HarmFinder.findRisk(beforeLastStep, twin.machine(), now, impl.accounting(now), stores, sameResult);
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -191,7 +202,7 @@ public final class ImpactRun {
         }
     }
 
-    /** Whether the operation simulates an extra page reference held outside the model. */
+    /** Whether the operation has {@code busy} set, which simulates an extra page reference held outside the model. */
     private static boolean hasExtraReference(Op op) {
         return Ops.kindOf(op).args().stream()
                 .anyMatch(arg -> arg.name().equals("busy") && Boolean.TRUE.equals(arg.of(op)));
@@ -202,16 +213,17 @@ public final class ImpactRun {
      * specification's new state. Otherwise it is the state before the step, provided that the step cannot have changed
      * what is stored. Returns null if neither is valid.
      */
-    private static @Nullable Machine findValidRecord(Op op, Machine before, Outcome spec, String answer) {
-        if (answer.equals(spec.result().text())) {
-            return spec.machine();
+    private static @Nullable Machine findValidRecord(Op op, Machine before, Outcome specOutcome, String implResult) {
+        if (implResult.equals(specOutcome.result().text())) {
+            return specOutcome.machine();
         }
-        Result result = ValueText.result(answer);
+        Result result = ValueText.result(implResult);
         boolean refused = result instanceof Result.Failed || result instanceof Result.Rejected;
         boolean storesNothing = refused
                 || Ops.kindOf(op).actor() != Actor.PROGRAM
                 || CALLS_THAT_STORE_NOTHING.contains(Ops.kindOf(op).path());
-        return storesNothing && !before.mms().any(mm -> movesContent(mm.call())) ? before : null;
+        boolean recordStaysValid = storesNothing && !before.mms().any(mm -> movesContent(mm.call()));
+        return recordStaysValid ? before : null;
     }
 
     /** Whether the call changes which values are stored at which addresses. */
@@ -242,14 +254,14 @@ public final class ImpactRun {
      */
     public @Nullable Result step(Op op) {
         try {
-            Outcome spec = op.apply(machine);
-            Result answer = impl.run(op);
-            stores.add(op, spec.result());
-            ImpactRun next = afterStep(impl, stores, op, machine, spec, answer.text());
+            Outcome specOutcome = op.apply(machine);
+            Result implResult = impl.run(op);
+            stores.add(op, specOutcome.result());
+            ImpactRun next = afterStep(impl, stores, op, machine, specOutcome, implResult.text());
             if (next != null) {
                 machine = next.machine;
                 harm = next.harm;
-                return spec.result();
+                return specOutcome.result();
             }
         } catch (Throwable e) {
             // An implementation with corrupt state may throw anything.

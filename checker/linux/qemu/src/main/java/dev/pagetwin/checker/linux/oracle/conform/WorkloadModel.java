@@ -43,7 +43,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A call becomes a {@link Plan}, a sequence of the specification's operations with choices in it. {@link #after}
  * follows every path through that plan. On the way it collects <i>arrows</i>, the transitions of the model's state
  * diagrams. An arrow is <i>sure</i> for a state if every path to that state takes it, so that Linux must have taken it
- * too.
+ * too. A {@link Sighting} is an arrow together with the name of the operation that has taken it.
  *
  * <p>The specification does not say when PTEs form a contpte block. So in a workload with contpte, the reference
  * implementation runs alongside, and decides that.
@@ -68,7 +68,7 @@ final class WorkloadModel {
         Set<Sighting> surelyTaken(Set<State> states) {
             return states.stream()
                     .map(state -> arrows.getOrDefault(state, Set.of()))
-                    .reduce(WorkloadModel::common)
+                    .reduce(WorkloadModel::intersection)
                     .orElse(Set.of());
         }
     }
@@ -77,11 +77,23 @@ final class WorkloadModel {
     private record Point(State state, Plan rest) {}
 
     private final KernelWorkload workload;
+
+    /** The virtual pages of each process whose state is compared with Linux. */
     private final List<Integer> comparedPages;
+
+    /** Turns each call into its plan. */
     private final CallPlans plans;
+
+    /** Decides which branches of a plan are followed: those of every policy, or only what Linux usually does. */
     private final Choosing choices;
+
+    /** The reference implementation's model kernel. It is restored from a state's snapshot before each use. */
     private final Kernel kernel;
+
+    /** Runs steps on {@link #kernel}, and reads its PTEs. */
     private final Implementation reference;
+
+    /** The state before any call. */
     private final State boot;
 
     WorkloadModel(KernelWorkload workload, Choosing usual) {
@@ -92,7 +104,8 @@ final class WorkloadModel {
         this.choices = workload.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
-        this.boot = new State(Machine.boot(bounds), bounds.cont() > 0 ? kernel.snapshot() : null);
+        boolean hasContpte = bounds.cont() > 0;
+        this.boot = new State(Machine.boot(bounds), hasContpte ? kernel.snapshot() : null);
     }
 
     KernelWorkload workload() {
@@ -125,15 +138,16 @@ final class WorkloadModel {
         if (workload.everyPolicy()) {
             Set<Sighting> known = reached.get(point);
             if (known != null && arrows.containsAll(known)) {
-                // This path casts doubt on no arrow, so a second visit would change nothing.
+                // This path has taken every arrow that is sure at this point, so a second visit would change nothing.
                 return;
             }
-            sure = known == null ? arrows : common(known, arrows);
+            sure = known == null ? arrows : intersection(known, arrows);
             reached.put(point, sure);
         }
         State state = point.state();
         for (PlanMove move : point.rest().next(state.machine(), choices)) {
             addLimits(move, ends);
+            // A move without an operation is the end of this path.
             Op op = move.op();
             if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
                 ends.lacking().add("large shmem folios");
@@ -145,13 +159,14 @@ final class WorkloadModel {
                 // The last remark says what the model lacks.
                 ends.lacking().add(move.remarks().get(move.remarks().size() - 1).value());
             } else if (!move.waits() && Finishing.unfinished(state.machine()).isEmpty()) {
-                // The call is complete. One that is stuck half-way is no result, or it could pass for one without
-                // effect.
-                ends.arrows().merge(state, sure, WorkloadModel::common);
+                // The call is complete. A call that is stuck half-way must not count as a result, since it could be
+                // mistaken for a call that had no effect.
+                ends.arrows().merge(state, sure, WorkloadModel::intersection);
             }
         }
     }
 
+    /** Records the known differences from Linux that a move has run into. */
     private static void addLimits(PlanMove move, Ends ends) {
         for (Remark remark : move.remarks()) {
             PlanLimit limit = remark.limit();
@@ -199,10 +214,10 @@ final class WorkloadModel {
         return restoreImplementation(state) ? Projection.of(machine, reference.words(machine)) : Projection.of(machine);
     }
 
-    private static Set<Sighting> common(Set<Sighting> first, Set<Sighting> second) {
-        Set<Sighting> intersection = new HashSet<>(first);
-        intersection.retainAll(second);
-        return intersection;
+    private static Set<Sighting> intersection(Set<Sighting> first, Set<Sighting> second) {
+        Set<Sighting> inBoth = new HashSet<>(first);
+        inBoth.retainAll(second);
+        return inBoth;
     }
 
     /** The pages of {@link KernelWorkload#addresses}. */

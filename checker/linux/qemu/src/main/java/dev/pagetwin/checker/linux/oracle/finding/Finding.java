@@ -22,7 +22,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link #alone}), whose failure is then only expected. It runs the variant ({@link #runOn}), and looks for the failure
  * in the outcome ({@link #in}). The <i>base</i> is the kernel without the patch, and {@code tested} has the patch.
  *
- * @param earlier the programs that run before it, from the initial state on. Most failures need none.
+ * <p>A <i>leak reading</i> is one look at the kernel's leak counters while the programs are repeated; see
+ * {@link Runner#check}.
+ *
+ * @param earlier the programs that run before the failing one, from a fresh boot on. Most failures need none.
+ * @param program the failing program
  */
 public record Finding(List<Program> earlier, Program program, Failure failure) {
     public Finding {
@@ -39,7 +43,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public static @Nullable Finding regression(Runner tested, Runner base, List<Program> earlier, Program program) {
         Outcome patched = tested.run(earlier, program, /* profile= */ false);
-        Failure failure = Regression.possible(patched, 1)
+        Failure failure = Regression.possible(patched, /* first= */ 1)
                 ? Regression.between(base.run(earlier, program, /* profile= */ false), patched)
                 : null;
         return failure == null ? null : new Finding(earlier, program, failure).cut();
@@ -50,6 +54,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return Stream.concat(earlier.stream(), Stream.of(program)).toList();
     }
 
+    /** What identifies the bug across runs. */
     public Signature signature() {
         return Signature.of(failure, programs());
     }
@@ -67,6 +72,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
     /** Returns a variant whose first programs are replaced by those of {@code start}. This undoes {@link #through}. */
     public Finding startingWith(Finding start) {
         List<Program> programs = new ArrayList<>(programs());
+        // This overwrites the first entries, and leaves the others.
         Collections.copy(programs, start.programs());
         return new Finding(programs.subList(0, earlier.size()), programs.get(earlier.size()), failure);
     }
@@ -108,7 +114,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * in the leak check. If a trial run shows it without that check, the answer is 0, which is far cheaper.
      */
     public int leakReadingsNeededOn(Runner runner) {
-        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && in(runOn(runner, 0)) != null;
+        boolean crashesWithoutLeakCheck = isCrashWithoutCall() && in(runOn(runner, /* leakReadings= */ 0)) != null;
         return crashesWithoutLeakCheck ? 0 : Runner.FEW_LEAK_READINGS;
     }
 
@@ -135,7 +141,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     public BitSet coverageOn(Runner runner) {
         BitSet executed = new BitSet();
-        Outcome outcome = runOn(runner, 0);
+        Outcome outcome = runOn(runner, /* leakReadings= */ 0);
         outcome.trace().addCoverageTo(executed);
         if (isCrashWithoutCall() && !outcome.crashed()) {
             Trace settling = runner.vm().settle();
@@ -168,6 +174,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
             // An earlier program has crashed the kernel.
             return null;
         }
+        // No single run lists a regression among its failures, so look for its recorded value instead.
         if (Regression.shownBy(outcome, failure)) {
             return this;
         }
@@ -190,13 +197,16 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         for (int number = 1; number <= calls; number++) {
             Trace.Completion was = before.completion(number);
             Trace.Completion now = after.trace().completion(number);
-            if (was != null
-                    && now != null
-                    && (was.seen().result() != now.seen().result() || was.injected() != now.injected())) {
+            if (was != null && now != null && !endAlike(was, now)) {
                 return false;
             }
         }
         return after.completed() && (failure.call() > 0 || checksLeaksAlike(fixed, failing));
+    }
+
+    /** Whether a call has the same result in two runs, and has met an injected failure in both or in neither. */
+    private static boolean endAlike(Trace.Completion first, Trace.Completion second) {
+        return first.seen().result() == second.seen().result() && first.injected() == second.injected();
     }
 
     /**
@@ -205,6 +215,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      */
     private boolean checksLeaksAlike(Runner fixed, Runner failing) {
         List<ExecutorError> errorsOfFailing = new ArrayList<>(failing.vm().bootTrace().errors());
+        // The outcomes do not matter here. Each runner collects the errors of its leak check.
         runOn(failing, Runner.FEW_LEAK_READINGS);
         runOn(fixed, Runner.FEW_LEAK_READINGS);
         errorsOfFailing.addAll(failing.errorsBetweenPrograms());
@@ -226,6 +237,7 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
         return failsAlikeOn(runner, Runner.FEW_LEAK_READINGS);
     }
 
+    /** Like {@link #failsAlikeOn(Runner)}, with a given number of leak readings. */
     public boolean failsAlikeOn(Runner runner, int leakReadings) {
         Finding same = in(runOn(runner, leakReadings));
         return same != null

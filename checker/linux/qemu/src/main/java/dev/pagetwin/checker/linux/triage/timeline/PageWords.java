@@ -31,13 +31,16 @@ final class PageWords {
     /** In pagemap, a swap entry has its type in the low bits, and its offset above them. */
     private static final int TYPE_BITS = 5;
 
-    /** The guest has fewer swap devices. Higher types are markers, and migration and hwpoison entries. */
+    /** The swap types below this are real devices. Higher types are markers, and migration and hwpoison entries. */
     private static final int SWAP_TYPES = 16;
 
     /** How many runs of equal granules are spelled out in a page's content. */
     private static final int RUNS_SHOWN = 3;
 
+    /** The description so far, which the {@code add} methods fill. */
     private final Map<PageField, String> words = allFieldsClear();
+
+    /** The page's flags from pagemap, kpageflags and its PTE, which are looked up by name. */
     private final PageState procfs;
 
     /** From pagemap: the PFN of a present page, or else the swap entry. */
@@ -45,17 +48,22 @@ final class PageWords {
 
     /** The order of the mapped folio, as text. */
     private final String order;
+
+    /** The page in the model's terms. */
     private final AbstractPage page;
 
     /** The plugin's reading, or null if it lacks this page. */
     private final @Nullable GuestState state;
 
     /**
-     * Takes the page from an {@code observe view=each} call, which is number {@code index} of the program, counted from
-     * 1.
+     * Reads the page that an {@code observe view=each} call has reported. That call makes the guest report the state of
+     * each page in its range.
+     *
+     * @param index the number of that call in the program, counted from 1
      */
     PageWords(Program program, Trace trace, int index, int pageSize) {
         Call call = program.calls().get(index - 1);
+        // With hugetlb, the call counts huge pages, but there is a descriptor for each base page.
         int basePage = call.va() << program.setup().get(Arg.HUGETLB);
         long[] descriptors = trace.pageTables(index);
         if (trace.pageStates(index) == null || descriptors == null || basePage >= descriptors.length) {
@@ -63,12 +71,12 @@ final class PageWords {
         }
         this.procfs = PageState.of(program, trace, index).get(0);
         long descriptor = descriptors[basePage];
-        GuestState read = trace.states().get(index);
-        AbstractPage complete = read == null ? null : GuestPages.find(read, procfs, descriptor, pageSize);
+        GuestState pluginState = trace.states().get(index);
+        AbstractPage fromPlugin = pluginState == null ? null : GuestPages.find(pluginState, procfs, descriptor, pageSize);
         this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
-        this.page = complete == null ? GuestPages.fromProcfs(procfs, descriptor) : complete;
-        this.state = complete == null ? null : read;
+        this.page = fromPlugin == null ? GuestPages.fromProcfs(procfs, descriptor) : fromPlugin;
+        this.state = fromPlugin == null ? null : pluginState;
     }
 
     /** Whether a load would find the page as it is, without a fault that brings it in. */
@@ -128,6 +136,7 @@ final class PageWords {
         return new PageReading(words, "", name);
     }
 
+    /** Whether no PTE refers to a slot, although it has a swap count, or is free and still has saved tags. */
     private static boolean isLeaked(GuestState.Slot slot, GuestState state) {
         boolean inPte = state.mappings().stream().anyMatch(mapping -> mapping.slot() == slot.entry());
         boolean isFreeWithTags = slot.use() == GuestState.Use.FREE && slot.savedTags();
@@ -142,10 +151,13 @@ final class PageWords {
         return words;
     }
 
+    /** Sets the fields that describe the PTE. */
     private void addPte() {
-        boolean marker = page.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
-        words.put(PageField.ENTRY, marker ? "non-swap-entry" : entryWord());
-        words.put(PageField.BLOCK, procfs.has("cont") && !procfs.has("block") ? "contpte" : wordIfSet(Flag.PMD));
+        boolean isNonSwapEntry = page.pte() == AbstractPage.Entry.SWAP_ENTRY && !isSwapEntry();
+        words.put(PageField.ENTRY, isNonSwapEntry ? "non-swap-entry" : entryWord());
+        // A block descriptor is a PMD mapping, which may have the contiguous bit too.
+        boolean isContpte = procfs.has("cont") && !procfs.has("block");
+        words.put(PageField.BLOCK, isContpte ? "contpte" : wordIfSet(Flag.PMD));
         words.put(PageField.TAGGED_PTE, wordIfSet(Flag.TAGGED_PTE));
         boolean hardwareDirty = procfs.has("write") && !procfs.has("read-only");
         words.put(PageField.DIRTY_PTE, hardwareDirty || procfs.has("sw-dirty") ? "dirty" : "");
@@ -164,6 +176,7 @@ final class PageWords {
         return page.words().get(1);
     }
 
+    /** Sets the fields that describe the mapped folio. {@code frame} is the plugin's reading of it, or null. */
     private void addFolio(GuestState.@Nullable Frame frame) {
         if (page.folio() == AbstractPage.Backing.ZERO_PAGE) {
             return;
@@ -195,11 +208,13 @@ final class PageWords {
         return procfs.has("anon") || procfs.has("swapbacked") ? folioWord() : "file";
     }
 
+    /** Sets the fields that describe the swap slot, or marks them as unread. */
     private void addSlot(boolean read, boolean readsSavedTags) {
         putIfRead(read, PageField.SWAP_COUNT, "swap-count=" + page.swapCount());
         putIfRead(read && readsSavedTags, PageField.SAVED_TAGS, wordIfSet(Flag.SAVED_TAGS));
     }
 
+    /** Sets the data and the tags, or marks them as unread. */
     private void addContent(@Nullable Content content) {
         if (content == null) {
             words.remove(PageField.TAGS);
@@ -211,8 +226,9 @@ final class PageWords {
     }
 
     /**
-     * Formats the data or tags of all granules as runs. For example, {@code 7*2,1,0...} is 7 in two granules, 1 in the
-     * next, and 0 up to the end. After the first few runs, a hash stands for the rest.
+     * Formats the data or tags of all granules, the parts of a page that have one tag each, as runs. For example,
+     * {@code 7*2,1,0...} is 7 in two granules, 1 in the next, and 0 up to the end. After the first few runs, a hash
+     * stands for the rest.
      */
     static String values(Content content, Content.Field field) {
         List<String> runs = new ArrayList<>();
@@ -254,10 +270,12 @@ final class PageWords {
         return frameOrEntry % (1 << TYPE_BITS);
     }
 
+    /** The model's word for a flag if the page has it, and else an empty word. */
     private String wordIfSet(Flag flag) {
         return page.has(flag) ? flag.text() : "";
     }
 
+    /** The name of a flag if procfs shows it, and else an empty word. */
     private String procfsFlag(String name) {
         return procfs.has(name) ? name : "";
     }

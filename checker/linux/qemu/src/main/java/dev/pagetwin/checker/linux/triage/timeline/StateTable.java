@@ -29,12 +29,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
  *     changed, and the last step for all pages in use. A step that was not read is missing.
+ * @param hasBase whether a base was read too
  * @param partial whether the program has more pages or calls than are read
  * @param gap a sentence that says from which call on a kernel could not be read; empty if each was read to the end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
         SortedMap<Integer, List<PageRow>> steps, boolean hasBase, boolean partial, String gap, List<String> notes) {
+    /** The column at which the text is wrapped, so that it fits in a mail. */
     private static final int WIDTH = 78;
 
     /** The most rows that {@link #differenceLines} lists. */
@@ -52,8 +54,8 @@ public record StateTable(
         }
     }
 
-    /** The key by which pages are grouped into rows. */
-    private record Likeness(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
+    /** Pages share a row if they are in the same process, and each kernel describes them with the same words. */
+    private record RowKey(int mm, Map<PageField, String> base, Map<PageField, String> tested) {}
 
     /** The fields in which a row differs after a call, as each kernel has them. */
     private record Difference(int call, String pages, String base, String patch) {
@@ -81,6 +83,7 @@ public record StateTable(
             Finding finding, int savedAfter, ShownKernel tested, @Nullable ShownKernel base, Stop stop) {
         ReadingPlan plan = ReadingPlan.of(finding);
         Failure failure = finding.failure();
+        // The call in which the tested kernel hangs, or 0 if it does not hang.
         int stallingCall = failure.kind() == Failure.Kind.STALL ? failure.call() : 0;
         Timeline testedTimeline = new TimelineReader(plan, savedAfter, tested).read(stallingCall, stop);
         Timeline baseTimeline = base == null
@@ -105,6 +108,7 @@ public record StateTable(
         SortedMap<Integer, List<PageRow>> steps = new TreeMap<>();
         int previous = 0;
         for (Pause pause : plan.pauses()) {
+            // A pause is a point at which the pages were read. It is named by the last call of its step.
             int call = pause.last();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
                 boolean isLastStep = call == plan.pauses().get(plan.pauses().size() - 1).last();
@@ -135,10 +139,12 @@ public record StateTable(
         SortedSet<PageAddress> changed = new TreeSet<>();
         timeline.after(call).forEach((address, now) -> {
             PageReading before = timeline.after(previous).getOrDefault(address, PageReading.UNREAD);
-            // The plugin may simply lose sight of a leaked slot, so its disappearance is no change.
+            // NO_PTE is the row for a leaked swap slot. Our QEMU plugin, which reads the kernel's state, may simply
+            // lose sight of such a slot. So its disappearance is no change.
             boolean wasInUse = !before.isVacant() && !address.equals(PageAddress.NO_PTE);
-            boolean isShown = now.isVacant() ? wasInUse : allInUse || !now.equals(before);
-            if (isShown) {
+            boolean hasBecomeVacant = now.isVacant() && wasInUse;
+            boolean isShownInUse = !now.isVacant() && (allInUse || !now.equals(before));
+            if (hasBecomeVacant || isShownInUse) {
                 changed.add(address);
             }
         });
@@ -148,11 +154,11 @@ public record StateTable(
     /** Groups the pages into rows of equal ones. */
     private static List<PageRow> rows(
             SortedSet<PageAddress> shown, Map<PageAddress, PageReading> base, Map<PageAddress, PageReading> tested) {
-        Map<Likeness, List<PageAddress>> groups = new LinkedHashMap<>();
+        Map<RowKey, List<PageAddress>> groups = new LinkedHashMap<>();
         for (PageAddress address : shown) {
-            Likeness likeness = new Likeness(
+            RowKey key = new RowKey(
                     address.mm(), readingOf(base, address).words(), readingOf(tested, address).words());
-            groups.computeIfAbsent(likeness, unused -> new ArrayList<>()).add(address);
+            groups.computeIfAbsent(key, unused -> new ArrayList<>()).add(address);
         }
         return groups.values().stream()
                 .map(pages -> new PageRow(PageAddress.text(pages), readingOf(base, pages.get(0)), readingOf(tested, pages.get(0))))
@@ -163,7 +169,7 @@ public record StateTable(
         return pages.getOrDefault(address, PageReading.UNREAD);
     }
 
-    /** The notes of both kernels. One that holds for only one kernel names it. */
+    /** The notes of both kernels. A note that only one kernel has gets "Base: " or "Patch: " in front. */
     private static Set<String> mergeNotes(List<String> baseNotes, List<String> patchedNotes) {
         Set<String> notes = new LinkedHashSet<>();
         baseNotes.forEach(note -> notes.add(patchedNotes.contains(note) ? note : "Base: " + note));
@@ -198,7 +204,9 @@ public record StateTable(
     public List<String> differenceLines() {
         List<Difference> differences = differences();
         List<String> lines = new ArrayList<>(firstDifferenceLines());
-        differences.stream().limit(MAX_DIFFERENCES).skip(1).forEach(later -> lines.addAll(later.lines("Also: ")));
+        for (int i = 1; i < Math.min(differences.size(), MAX_DIFFERENCES); i++) {
+            lines.addAll(differences.get(i).lines("Also: "));
+        }
         if (differences.size() > MAX_DIFFERENCES) {
             lines.add("And " + (differences.size() - MAX_DIFFERENCES) + " more, which replay --html shows.");
         }
@@ -254,6 +262,7 @@ public record StateTable(
         return text.toString();
     }
 
+    /** A page's words for these fields, separated by spaces. A flag that is clear has no word. */
     private static String words(PageReading page, List<PageField> fields) {
         return fields.stream().map(page::word).filter(word -> !word.isEmpty()).collect(Collectors.joining(" "));
     }

@@ -31,6 +31,9 @@ import java.util.TreeSet;
  * gets a run of its own. That run is exactly the failing one up to the step. It then makes <i>probes</i>, calls that
  * observe and read the pages, and is discarded.
  *
+ * <p>The probes give what procfs shows. The <i>plugin</i>, our extension of QEMU, adds swap counts and saved tags from
+ * the kernel's memory where it can. A {@link Pause} is the end of a step, and the {@link ReadingPlan} lists them.
+ *
  * <p>The runs bypass the runner's oracles, and count towards neither a budget nor the coverage.
  */
 final class TimelineReader {
@@ -42,13 +45,17 @@ final class TimelineReader {
      */
     private final int savedAfter;
     private final ShownKernel kernel;
+
+    /** The pages that were read after each step, by the number of the step's last call. */
     private final Map<Integer, Map<PageAddress, PageReading>> steps = new HashMap<>();
+
+    /** Sentences for the user on what was not read, and why. */
     private final List<String> notes = new ArrayList<>();
 
     /** The last calls of the steps after which the plugin has read nothing. */
     private final SortedSet<Integer> stepsWithoutState = new TreeSet<>();
 
-    /** See {@link Timeline#sensitive}. */
+    /** Whether the runs have shown what may be a security bug, so that the pages must not be published. */
     private boolean sensitive;
 
     TimelineReader(ReadingPlan plan, int savedAfter, ShownKernel kernel) {
@@ -78,6 +85,7 @@ final class TimelineReader {
         return new Timeline(steps, notes, sensitive);
     }
 
+    /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
         if (vm.slowBecause() != null) {
             notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
@@ -143,6 +151,7 @@ final class TimelineReader {
         }
         Map<PageAddress, PageWords> observed = new TreeMap<>();
         for (PageAddress address : addresses) {
+            // The number of the probe for this address. The probes follow the last call of the step.
             int call = pause.last() + observed.size() + 1;
             observed.put(address, new PageWords(observing, trace, call, vm.pageSize()));
             if (!trace.states().containsKey(call)) {
@@ -155,8 +164,8 @@ final class TimelineReader {
             Vma vma = pause.memory().vma(address.mm(), address.va());
             pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
         });
-        // Look for leaked slots in the state after the step itself. Only that has the slots which its range used
-        // before.
+        // Look for leaked slots in the state after the step, and not in those after the probes. Only the former still
+        // lists the slots that the step's range of pages used before.
         GuestState state = trace.states().get(pause.first());
         if (state != null) {
             pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
@@ -182,7 +191,9 @@ final class TimelineReader {
         }
         Program reading = withProbesAfter(probes, pause);
         Trace trace = vm.runTo(reading, pause.last() + probes.size(), /* profile= */ false);
-        Failure wrong = new Outcome(reading, trace, 0, List.of(), null).observed(vm.pageSize());
+        // The runner has not judged this run, so check here whether it has read a wrong value.
+        Outcome unjudged = new Outcome(reading, trace, /* judged= */ 0, List.of(), /* abandoned= */ null);
+        Failure wrong = unjudged.observed(vm.pageSize());
         sensitive |= wrong != null && wrong.sensitive();
         Map<PageAddress, Content> contents = new HashMap<>();
         callNumbers.forEach((address, call) -> {
