@@ -25,7 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link #tested} and {@link #base} run programs on the kernel under test and on the kernel without the patch.
  *   <li>{@link #report}, {@link #compare} and {@link #count} add to the job's {@link #result}.
- *   <li>{@link #hasSpent} tells the job when to end.
+ *   <li>{@link #hasSpent} tells the job when to end. Work is measured in the <em>steps</em> of the
+ *       {@link SearchBudget}.
  * </ul>
  *
  * <p>A worker holds VMs only during a job. Variables named {@code ours} belong to the kernel under test, and those
@@ -34,7 +35,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class Worker implements Stop {
     private final Kernels kernels;
     private final Stop stop;
+    /**
+     * Runs programs on the kernel under test. Each job wraps it in a new {@link Subject}, which counts that job's work.
+     */
     private final Runner testedRunner;
+    /** The same for the base; null if the search has none. */
     private final @Nullable Runner baseRunner;
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
     private JobResult result = JobResult.empty();
@@ -51,7 +56,8 @@ public final class Worker implements Stop {
     }
 
     /**
-     * Runs a job. If QEMU fails after the job has found a failure, the result has the error.
+     * Runs a job. If QEMU fails after the job has found a kernel failure, that finding is still returned, with QEMU's
+     * error in the result.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if the kernel crashes with no program running
@@ -60,6 +66,7 @@ public final class Worker implements Stop {
         result = JobResult.empty();
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
+            // The runner outlives the job, so forget what it has collected for the previous one.
             ours.coverage().clear();
             ours.forReview().clear();
             ours.errorsBetweenPrograms().clear();
@@ -170,7 +177,7 @@ public final class Worker implements Stop {
      */
     public void compare(Outcome ours) {
         Subject theirs = base;
-        if (theirs != null && Regression.possible(ours, 1)) {
+        if (theirs != null && Regression.possible(ours, /* first= */ 1)) {
             compare(ours, theirs.runner().run(ours.program()));
         }
     }

@@ -31,7 +31,10 @@ import java.util.stream.Stream;
  * @param builders the few moves that put pages into other states, and so are worth following with further moves
  */
 public record Alphabet(List<Move> all, List<Move> builders) {
-    /** A call with more variants makes only its plain one on parts of a folio. */
+    /**
+     * If a call has at most this many variants, each is made on each part of the folio. Otherwise only the plain call
+     * is.
+     */
     private static final int FEW_VARIANTS = 4;
 
     /**
@@ -103,6 +106,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         }
     }
 
+    /** The candidates for {@link #builders}, before they are filtered for a state. */
     private static final List<Move> BUILDERS = CallTable.builders().stream()
             .map(builder -> new Move(
                     builder.call(),
@@ -110,6 +114,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                     destinations(builder.call().type()).get(0)))
             .toList();
 
+    /** The candidates for {@link #all}, before they are filtered for a state. */
     private static final List<Move> MOVES = Stream.concat(
                     BUILDERS.stream(), Stream.of(CallType.values()).flatMap(Alphabet::moves))
             .filter(move -> !move.equals(Move.IDLE))
@@ -117,6 +122,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
 
     /** Returns the moves that apply in a state on a kernel. */
     public static Alphabet of(Capabilities kernel, State state) {
+        // Find the context of the state: first from its start state, and then from the moves made since.
         StartState start = state.start();
         Mapping mapping = Mapping.of(kernel, start.values());
         Set<Condition> conditions = Condition.of(
@@ -173,6 +179,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 : List.of(Part.HEAD, Part.INNER, Part.TAIL);
     }
 
+    /** Returns where a type of call may move pages. A call that moves none gets one destination, which it ignores. */
     private static List<Destination> destinations(CallType type) {
         if (type == CallType.MREMAP) {
             return List.of(Destination.FAR, Destination.BESIDE, Destination.WITHIN);
@@ -192,6 +199,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         // Executable mappings are left to the start states with file=text.
         variants.removeIf(call -> call.is(Arg.PROT, "rx"));
         if (type == CallType.PUNCH || type == CallType.TRUNCATE) {
+            // This variant cuts the file in the middle of a page.
             variants.add(plain.with(Arg.GRANULE, Content.GRANULES / 2));
         }
         return List.copyOf(variants);

@@ -44,6 +44,7 @@ final class CoveringArray {
             })
             .collect(Collectors.toSet());
 
+    /** Returns the plainest valid state that has some values, or null if there is none. */
     private final Function<List<Value>, @Nullable StartState> completeState;
 
     /** The combinations that no state covers yet, numbered by {@link #encode}. */
@@ -61,6 +62,7 @@ final class CoveringArray {
         this.completeState = completeState;
     }
 
+    /** Returns the states, with the plainest first. Combinations that no valid state has are skipped. */
     List<StartState> build() {
         Dimension.VALUES.forEach(value -> forEachCombination(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
@@ -96,6 +98,7 @@ final class CoveringArray {
         }
         boolean unchecked = plainest.values().stream().anyMatch(Value::unchecked);
         boolean halved = plainest.halvedValue() != null;
+        // A weak state covers only the combinations with a value that makes it weak; see the class comment.
         IntPredicate isNewlyCovered = combination -> uncovered.get(combination)
                 && (!unchecked || decode(combination).stream().anyMatch(Value::unchecked))
                 && (!halved || decode(combination).stream().anyMatch(CoveringArray::halves));
@@ -119,9 +122,11 @@ final class CoveringArray {
      * the state come last. Ties mostly go to the default, since unusual values mask each other's bugs.
      */
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
-        List<Value> candidates = !dimension.rare() && dice.oneIn(3)
-                ? dice.shuffled(dimension.values())
+        // The default value is the first, so it wins a tie unless the values are shuffled.
+        boolean breaksTiesAtRandom = !dimension.rare() && dice.oneIn(3);
+        List<Value> candidates = breaksTiesAtRandom ? dice.shuffled(dimension.values())
                 : new ArrayList<>(dimension.values());
+        // For each candidate, by its id: how many new combinations it would cover.
         int[] gains = new int[VALUE_COUNT];
         for (Value value : candidates) {
             forEachCombination(value, chosen, combination -> {
@@ -183,7 +188,10 @@ final class CoveringArray {
 
     /** The inverse of {@link #encode}. */
     private static List<Value> decode(int number) {
-        return IntStream.of(number / VALUE_COUNT / VALUE_COUNT, number / VALUE_COUNT % VALUE_COUNT, number % VALUE_COUNT)
+        int smallest = number / VALUE_COUNT / VALUE_COUNT;
+        int middle = number / VALUE_COUNT % VALUE_COUNT;
+        int greatest = number % VALUE_COUNT;
+        return IntStream.of(smallest, middle, greatest)
                 .distinct()
                 .mapToObj(Dimension.VALUES::get)
                 .toList();

@@ -29,8 +29,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class StartStates {
     /**
-     * The position of the dimension {@code half}. A state is <em>halved</em> if that dimension applies one of its
-     * values to only half of the pages.
+     * The position of the dimension {@code half}. A state is <em>halved</em> if that dimension restricts the value of
+     * another dimension to half of the pages.
      */
     private static final int HALF_DIMENSION = StartState.DEFAULT.get("half").dimension();
 

@@ -43,17 +43,20 @@ final class DifferenceChains extends VisitSource {
     /** The moves in one turn. The first turn of a new difference has no such limit. */
     private static final int CALLS_PER_TURN = 12;
 
-    /** For this many moves in turns, one start state is tried in a variation. */
+    /** The ratio between the two kinds of job: one start state is tried in a variation for this many moves in turns. */
     private static final int CALLS_PER_VARIATION = 4;
 
     private final DifferingStates differingStates;
     private final TryCounts<Move> triedMoves = new TryCounts<>();
+    /** How often each <em>cause</em>, a state whose last call first made the kernels differ, has been varied. */
     private final TryCounts<DifferingState> variedCauses = new TryCounts<>();
+    /** For each difference, how often its variations have tried each value of a start state. */
     private final Map<List<String>, TryCounts<Value>> triedValues = new HashMap<>();
 
     /** For each differing state, the moves of its earlier turns. */
     private final Map<State, Set<Move>> plannedMoves = new HashMap<>();
 
+    /** The moves of turns that have not yet been balanced by variations; see {@link #CALLS_PER_VARIATION}. */
     private int callsSinceVariations;
 
     DifferenceChains(VisitPlanner planner) {
@@ -128,9 +131,9 @@ final class DifferenceChains extends VisitSource {
         if (planned.isEmpty() && candidate.isFirst()) {
             return changing;
         }
-        List<Move> acting = dice.shuffled(alphabet.all());
-        acting.retainAll(differingStates.actingOn(candidate.differing()));
-        for (List<Move> moves : List.of(acting, changing, planner.shuffleAndThinOut(alphabet.all()))) {
+        List<Move> dependingOnDifference = dice.shuffled(alphabet.all());
+        dependingOnDifference.retainAll(differingStates.actingOn(candidate.differing()));
+        for (List<Move> moves : List.of(dependingOnDifference, changing, planner.shuffleAndThinOut(alphabet.all()))) {
             List<Move> untried =
                     moves.stream().filter(move -> !planned.contains(move)).toList();
             if (!untried.isEmpty()) {

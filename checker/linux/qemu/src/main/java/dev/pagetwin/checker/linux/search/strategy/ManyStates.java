@@ -27,9 +27,9 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs races in many different states, with only one random schedule for each pair of calls. A race bug is missed more
- * often because the state is wrong than because the timing is. {@link ManySchedules} is the counterpart that varies the
- * timing.
+ * Runs races in many different states, with only one random <em>schedule</em>, or timing, for each pair of calls. A
+ * race bug is missed more often because the state is wrong than because the timing is. {@link ManySchedules} is the
+ * counterpart that varies the timing.
  *
  * <p>The transitions of the corpus are grouped by type of call, backing and folio size, and the groups take turns. In a
  * turn, the source:
@@ -46,6 +46,10 @@ final class ManyStates implements Source {
     /** With each degree of distance from the patch, a group gets this many times fewer turns. */
     private static final int DISTANCE_FACTOR = 4;
 
+    /**
+     * What the transitions of a group share: the type of call, backing and folio size, and how near they came to the
+     * patch.
+     */
     private record GroupKey(CallOnFolio call, Distance distance) {}
 
     /** The transitions of the corpus that have one key. */
@@ -72,7 +76,9 @@ final class ManyStates implements Source {
     private final Dice dice;
     private final Map<GroupKey, Group> groups = new LinkedHashMap<>();
     private final TryCounts<Value> triedValues = new TryCounts<>();
+    /** How many entries of the corpus {@link #readNewEntries} has seen. */
     private int entriesRead;
+    /** An estimate of how many schedules the races so far have, for the report. */
     private long possible;
 
     ManyStates(RacePlanner planner) {
@@ -98,6 +104,7 @@ final class ManyStates implements Source {
         return new Batch(targets, planner.mayUseTwoCpus() ? 2 : 1, dice.seed());
     }
 
+    /** Sorts the new entries of the corpus that are worth racing into their groups. */
     private void readNewEntries() {
         while (entriesRead < corpus.entries().size()) {
             Corpus.Entry entry = corpus.entries().get(entriesRead++);
@@ -110,9 +117,10 @@ final class ManyStates implements Source {
         }
     }
 
+    /** Gives a group a turn, in the three steps of the class comment. */
     private Target takeTurn(Group group) {
         group.turns++;
-        // Unusual values mask each other, so the simpler of two states is taken.
+        // One unusual value of a state can hide the bug of another, so the simpler of two random transitions is taken.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
         Transition transition = first.size() <= second.size() ? first : second;
@@ -181,7 +189,9 @@ final class ManyStates implements Source {
                     return;
                 }
                 Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
-                Race race = Race.of(space, cpus, dice.oneIn(3) ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall));
+                boolean partnerGoesFirst = dice.oneIn(3);
+                List<Call> calls = partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
+                Race race = Race.of(space, cpus, calls);
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;
                 }

@@ -158,6 +158,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
                 }
             }
         }
+        // In lcov's format, SF names a source file, and DA gives a line and how often it ran.
         StringBuilder text = new StringBuilder();
         files.forEach((path, lines) -> {
             text.append("SF:" + path + "\n");

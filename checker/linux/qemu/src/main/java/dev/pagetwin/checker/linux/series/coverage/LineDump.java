@@ -50,7 +50,7 @@ final class LineDump {
 
     private final Build build;
     /** Whether rows for the lines of inlined calls must be added. gcc writes such rows, and clang does not. */
-    private final boolean needsCalls;
+    private final boolean needsInlinedCalls;
 
     /** The result: the rows of each file, by path. */
     private final Map<String, List<Long>> files = new HashMap<>();
@@ -60,21 +60,21 @@ final class LineDump {
     private final Set<String> headings = new HashSet<>();
 
     /** The current unit's rows that have no heading. */
-    private final List<Long> firstRows = new ArrayList<>();
+    private final List<Long> rowsWithoutHeading = new ArrayList<>();
 
-    /** The addresses at which statements start; collected only if {@link #needsCalls}. */
+    /** The addresses at which statements start; collected only if {@link #needsInlinedCalls}. */
     private final SortedSet<Long> statements = new TreeSet<>();
 
-    /** The base name in {@link #firstRows}, with a leading slash. */
-    private String firstName = "";
+    /** The base name in {@link #rowsWithoutHeading}, with a leading slash. */
+    private String nameWithoutHeading = "";
     /** The path of the current compilation unit. */
     private String unit = "";
 
     /** The list that takes the next row. */
-    private List<Long> rows = firstRows;
+    private List<Long> rows = rowsWithoutHeading;
 
-    private LineDump(Build build, boolean needsCalls) {
-        this.needsCalls = needsCalls;
+    private LineDump(Build build, boolean needsInlinedCalls) {
+        this.needsInlinedCalls = needsInlinedCalls;
         this.build = build;
     }
 
@@ -84,10 +84,10 @@ final class LineDump {
      * @throws SetupException if readelf fails, or the kernel has no line table
      */
     static Map<String, List<Long>> read(Build build, Toolchain tools) throws IOException {
-        LineDump dump = new LineDump(build, tools.llvm() != null);
+        LineDump dump = new LineDump(build, /* needsInlinedCalls= */ tools.llvm() != null);
         Path text = Files.createTempFile(build.directory(), "dump", null);
         try {
-            // The output is large, so the shell sends it to a file.
+            // The output is large, so a shell sends it to a file. The script's $0 is that file, and "$@" is readelf.
             List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
             command.addAll(tools.command(
                     build.directory(),
@@ -125,6 +125,7 @@ final class LineDump {
             endUnit();
             unit = path(line.substring(UNIT_HEADING.length()));
         } else if (line.endsWith(":") || line.endsWith(":[++]")) {
+            // A heading. readelf appends [++] to some.
             String path = paths.computeIfAbsent(line, this::path);
             headings.add(path);
             rows = rowsOf(path);
@@ -140,7 +141,7 @@ final class LineDump {
         // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
         int addressColumn = line.endsWith(STATEMENT_MARK) ? line.lastIndexOf(KERNEL_ADDRESS) : -1;
         if (addressColumn < 0 && line.contains(END_OF_SEQUENCE)) {
-            rows = firstRows;
+            rows = rowsWithoutHeading;
         } else if (addressColumn > 0) {
             String nameAndNumber = line.substring(0, addressColumn).stripTrailing();
             int number = Integer.parseInt(nameAndNumber.substring(nameAndNumber.lastIndexOf(' ') + 1));
@@ -148,35 +149,36 @@ final class LineDump {
             int digitsEnd = line.indexOf(' ', addressColumn + 1);
             long start = Long.parseUnsignedLong(line, digitsStart, digitsEnd, 16);
             rows.add(LineTable.row(number, start));
-            if (needsCalls) {
+            if (needsInlinedCalls) {
                 statements.add(start);
             }
-            if (rows == firstRows) {
-                firstName = "/" + line.substring(0, line.indexOf(' '));
+            if (rows == rowsWithoutHeading) {
+                nameWithoutHeading = "/" + line.substring(0, line.indexOf(' '));
             }
         }
     }
 
+    /** Finishes a compilation unit, and resets the state for the next. */
     private void endUnit() {
-        if (!firstRows.isEmpty()) {
-            assignFirstRows();
+        if (!rowsWithoutHeading.isEmpty()) {
+            assignRowsWithoutHeading();
         }
-        firstRows.clear();
+        rowsWithoutHeading.clear();
         headings.clear();
-        rows = firstRows;
+        rows = rowsWithoutHeading;
     }
 
     /**
      * Gives the rows without a heading to the only file with their base name. The candidates are the unit itself, then
      * its headings, then all sources of the kernel. If no file is unique, the rows are dropped.
      */
-    private void assignFirstRows() {
+    private void assignRowsWithoutHeading() {
         for (Set<String> candidates : List.of(Set.of(unit), headings, build.inputs())) {
             List<String> matches = candidates.stream()
-                    .filter(path -> ("/" + path).endsWith(firstName))
+                    .filter(path -> ("/" + path).endsWith(nameWithoutHeading))
                     .toList();
             if (matches.size() == 1) {
-                rowsOf(matches.get(0)).addAll(firstRows);
+                rowsOf(matches.get(0)).addAll(rowsWithoutHeading);
                 return;
             }
         }
@@ -188,7 +190,7 @@ final class LineDump {
 
     /** Returns the path in a heading, decoded as UTF-8 and relative to the tree. */
     private String path(String heading) {
-        return build.relative(
-                new String(heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1), UTF_8));
+        byte[] pathBytes = heading.substring(0, heading.lastIndexOf(':')).getBytes(ISO_8859_1);
+        return build.relative(new String(pathBytes, UTF_8));
     }
 }

@@ -28,12 +28,14 @@ import java.util.stream.Collectors;
  * <em>manifest</em> of the sources as its make last saw them, and an unchanged file gets its old time back when the set
  * becomes active again. The copy has a manifest too, of what is on disk now.
  *
- * <p>A manifest maps each path to a <em>stamp</em>: the file's digest, then a plus if it is compiled without the
- * precompiled header (else a space), then a space and its modification time in microseconds.
+ * <p>A manifest maps each path to a <em>stamp</em>: the file's digest, a mark, a space, and the file's modification
+ * time in microseconds. The mark is a plus if the file is compiled without the precompiled header, and otherwise a
+ * space. Examples are {@code "DIGEST+ 1700000000000000"} and {@code "DIGEST  1700000000000000"}.
  */
 public record SourceCopy(Workspace workspace, BuildProgress progress) {
     /**
-     * The time of the sources in a new set. All sets use the same, so that a switch between them rewrites few files.
+     * The modification time of the sources in a new set, in microseconds; a day in 2001. All sets use the same time, so
+     * that a switch between them rewrites few files.
      */
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
@@ -94,6 +96,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         String unknown = outdated.stream().map(path -> path + "\0unknown\0").collect(Collectors.joining());
         StateFiles.write(manifest(), StateFiles.read(manifest()) + unknown);
         Files.createDirectories(workspace.source());
+        // In descending order, the files in a directory come before the directory's own path.
         for (String path : outdated.descendingSet()) {
             if (workspace.source().resolve(path).toFile().exists() || !stamps.containsKey(path)) {
                 Directories.delete(resolveInside(path));
@@ -103,6 +106,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         StateFiles.write(manifest(), workspace.active().get(State.MANIFEST));
     }
 
+    /** The manifest of the files that are on disk now. */
     private Path manifest() {
         return workspace.directory().resolve("manifest");
     }
@@ -117,6 +121,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
                 outdated.add(file.getKey());
             }
         }
+        // The files that are left over are not in this version.
         outdated.addAll(onDisk.keySet());
         return outdated;
     }
@@ -147,6 +152,7 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
 
     /** Refuses a path that is also a directory of the version, or that lies below one of its files or links. */
     private static void requireNoClash(String path, SortedMap<String, String> files) {
+        // First look for files below the path, and then for a file at each directory above it.
         boolean clashes =
                 !files.subMap(path + "/", path + "/" + Character.MAX_VALUE).isEmpty();
         for (int slash = path.indexOf('/'); slash > 0; slash = path.indexOf('/', slash + 1)) {

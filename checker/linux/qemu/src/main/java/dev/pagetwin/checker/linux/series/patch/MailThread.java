@@ -31,6 +31,7 @@ final class MailThread {
     /** A patch without a number gets this slot plus its position in the thread, and so comes after all others. */
     private static final int UNNUMBERED = 10_000;
 
+    /** The mails of this thread, in the order of the input. */
     private final List<PatchMail> mails;
     /** The latest version of each patch so far, by its slot in the series. */
     private final SortedMap<Integer, PatchMail> chosen = new TreeMap<>();
@@ -52,8 +53,8 @@ final class MailThread {
             MailThread thread = new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latest(candidates);
 
-            // The chosen patches share the positions that they have in the input, but fill them in the order of their
-            // slots.
+            // Reorder the chosen patches among their own positions. If the input has 2/2 at position 4 and 1/2 at
+            // position 7, then 1/2 goes to position 4 and 2/2 to position 7.
             Iterator<PatchMail> inSlotOrder = latest.iterator();
             for (int position : positions) {
                 PatchMail mail = mails.get(position);
@@ -147,6 +148,7 @@ final class MailThread {
         boolean hasCoverLetter = mails.stream()
                 .map(PatchMail::subject)
                 .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
+        // The total is the 5 in a subject such as [PATCH 2/5].
         boolean hasNewTotal = slotOf(mail -> mail.subject().total() == first.total()).isEmpty();
         if (hasEveryNumber || hasCoverLetter || hasNewTotal) {
             chosen.clear();
@@ -169,6 +171,7 @@ final class MailThread {
                 mail -> subject.revision().follows(mail.subject().revision());
         Optional<Integer> slot = slotOf(mail -> mail.subject().title().equalsIgnoreCase(subject.title()));
         if (slot.isEmpty()) {
+            // distanceFrom() is positive only for a mail that the patch replies to.
             Optional<PatchMail> nearestAncestor = chosen.values().stream()
                     .filter(mail -> outdated.test(mail) && patch.distanceFrom(mail) > 0)
                     .min(Comparator.comparingInt(patch::distanceFrom));

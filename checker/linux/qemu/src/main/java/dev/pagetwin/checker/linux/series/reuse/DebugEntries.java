@@ -21,6 +21,7 @@ final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
 
+    /** The size of the header of a DWARF 5 compilation unit, after which its entries begin. */
     private static final int HEADER_BYTES = 12;
 
     private static final int AT_DECL_FILE = 0x3a;
@@ -56,7 +57,9 @@ final class DebugEntries {
      */
     private record Attribute(int name, int form, int constantOffset, int constant) {}
 
+    /** The section {@code .debug_info}. */
     private final ByteBuffer entries;
+    /** The section {@code .debug_abbrev}. */
     private final ByteBuffer abbreviations;
     /** The paths of the source files, by their numbers. */
     private final List<String> files;
@@ -85,6 +88,7 @@ final class DebugEntries {
         }
     }
 
+    /** Reads all abbreviations, and returns the attributes of each by its code. A zero ends each list. */
     private Map<Integer, List<Attribute>> readAbbreviations() {
         Map<Integer, List<Attribute>> attributesByCode = new HashMap<>();
         for (int code = Leb128.unsigned(abbreviations); code != 0; code = Leb128.unsigned(abbreviations)) {
