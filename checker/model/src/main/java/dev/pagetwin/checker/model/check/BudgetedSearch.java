@@ -40,20 +40,27 @@ final class BudgetedSearch {
     /** The steps of each extension of a search: to complete the coverage, or to find a clearer failure. */
     private static final long STEPS_PER_EXTENSION = 5_000;
 
+    /** The most extensions that may be spent on gaps in the coverage. */
     private static final int MAX_EXTENSIONS = 60;
 
+    /** Says which kind of random run comes when. */
     private final RunSchedule schedule;
     private final RandomSearch search;
     private final boolean testsGivenDesign;
     private final Predicate<RandomSearch.Found> isKnown;
     private final RunContext context;
+
+    /** Samples the steps over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
     private final long startNanos = System.nanoTime();
+
+    /** The user's {@code --steps}, or else the default number. */
     private final long budgetSteps;
 
     /** The signatures of the known failures that the search has met. */
     private final Set<String> known = new TreeSet<>();
 
+    /** The steps that the extensions have added to the budget. */
     private long extraSteps;
 
     /**
@@ -81,8 +88,10 @@ final class BudgetedSearch {
     /** Returns the first new failure, or null. */
     RandomSearch.@Nullable Found run() {
         Duration time = context.budget().time();
+        // The search passes each failure that it skips to this listener.
         search.onUnwanted(this::addKnown);
-        RandomSearch.Found found = search(time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time), this::isNew);
+        Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
+        RandomSearch.Found found = search(budget, this::isNew);
         while (found == null && needsExtension()) {
             found = extend();
         }
@@ -99,6 +108,7 @@ final class BudgetedSearch {
         return found;
     }
 
+    /** Continues the search up to a limit. Returns the first failure that is wanted, or null. */
     private RandomSearch.@Nullable Found search(Limit limit, Predicate<RandomSearch.Found> wanted) {
         try {
             return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
@@ -134,6 +144,7 @@ final class BudgetedSearch {
                 && hasCoverageGap();
     }
 
+    /** Whether some operation has never run, or some condition has never been met. */
     private boolean hasCoverageGap() {
         List<String> neverReached = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
         return !neverReached.isEmpty() || !search.coverage().conditionsNeverMet().isEmpty();
@@ -155,6 +166,7 @@ final class BudgetedSearch {
         }
         RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
         directed.onUnwanted(this::addKnown);
+        // Adding the extra steps gives each extension a seed of its own.
         RandomSearch.Found found = directed.run(
                 context.seed() + extraSteps, Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()), progress(), this::isNew);
         search.add(directed);

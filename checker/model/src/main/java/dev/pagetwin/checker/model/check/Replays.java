@@ -46,11 +46,22 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  */
 public final class Replays {
+    /** The user's design, a scheme for managing memory tags; null to run each file on the design that it names. */
     private final @Nullable Design target;
+
+    /** What is compared after each step on the target. */
     private final Compare compare;
+
+    /** Compares the run of a seeded bug with what its file records. */
     private final Replay replay = new Replay(Run::of);
+
+    /** One result for each file so far. */
     private final List<TestResult> tests = new ArrayList<>();
+
+    /** See {@link #notReproduced()}. */
     private final List<TestResult> notReproduced = new ArrayList<>();
+
+    /** See {@link #unreadable()}. */
     private final List<String> unreadable = new ArrayList<>();
 
     /** The steps that have run, for {@link #showDesignOutput}. */
@@ -77,6 +88,7 @@ public final class Replays {
         return replays;
     }
 
+    /** Replays one file, and records and returns its result. */
     public TestResult replay(Path file) {
         TestResult result = replayFile(file);
         tests.add(result);
@@ -92,7 +104,7 @@ public final class Replays {
             }
             CexFile file = input.steps();
             Design given = target;
-            return given == null ? onItsOwnDesign(file) : onDesign(file, given, compare);
+            return given == null ? replayOnItsOwnDesign(file) : replayOnDesign(file, given, compare);
         } catch (BadInput e) {
             unreadable.addAll(e.lines());
             return ModelVerdicts.judge(
@@ -105,7 +117,7 @@ public final class Replays {
      * Replays a file on the design that it names. A seeded bug is meant to fail. The file of any other bug is a
      * regression test, which passes once the bug is fixed.
      */
-    private TestResult onItsOwnDesign(CexFile file) {
+    private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
         Design design = DesignTarget.designOf(cex, null);
         if (design == null) {
@@ -113,9 +125,9 @@ public final class Replays {
         }
         String bug = cex.bug();
         try {
-            return bug == null ? onDesign(file, design, cex.compare()) : onSeededBug(file, bug, design);
+            return bug == null ? replayOnDesign(file, design, cex.compare()) : replayOnSeededBug(file, bug, design);
         } catch (ReferenceBug ofReference) {
-            return onReference(file, ofReference);
+            return failureOfReference(file, ofReference);
         }
     }
 
@@ -123,9 +135,10 @@ public final class Replays {
      * The result for a file whose steps fail on the reference implementation too. The failure is shown on the
      * reference, because the file's design only runs on top of the code that has the bug.
      */
-    private static TestResult onReference(CexFile file, ReferenceBug bug) {
+    private static TestResult failureOfReference(CexFile file, ReferenceBug bug) {
         Counterexample cex = file.counterexample();
         Design reference = Designs.reference();
+        // The steps were not shrunk for the reference, so the counterexample does not claim to be the shortest.
         Minimal unshrunk = new Minimal(bug.run().ops().size(), null, Minimal.Claim.UNFINISHED);
         Counterexample failure = Counterexample.found(
                 cex.id(),
@@ -140,8 +153,9 @@ public final class Replays {
     }
 
     /** Checks that a seeded bug still fails. If only details differ from the file, it is reported as out of date. */
-    private TestResult onSeededBug(CexFile file, String bug, Design design) {
+    private TestResult replayOnSeededBug(CexFile file, String bug, Design design) {
         Counterexample cex = file.counterexample();
+        // This throws BadInput if the file is too long.
         CexFiles.check(file, ReplayCost.tooLongToReplay(cex));
         List<String> problems = replay.findings(file, design, Designs.reference());
         String message = String.join("; ", problems).replace(file.name() + ": ", "");
@@ -158,7 +172,8 @@ public final class Replays {
                 new RecordedFailure(file.name(), /* reproduces= */ true, FailureSentence.of(cex) + outdated));
     }
 
-    private TestResult onDesign(CexFile file, Design design, Compare comparison) {
+    /** Runs a file's steps on a design. They pass if the design agrees with the specification. */
+    private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
         CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);

@@ -132,7 +132,7 @@ public final class BreachReport {
                 describe(store),
                 describeEntry(store.now()) + "; was " + describeEntry(store.was()),
                 describeBoth(store.was(), store.now()));
-        // For some rules the store alone is the breach, and is its own "other" event.
+        // Nothing follows if the store is itself the event that came too early.
         if (breach.other() != store) {
             addEventsAfterStore(store);
         }

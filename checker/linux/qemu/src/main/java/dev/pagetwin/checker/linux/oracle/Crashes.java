@@ -33,8 +33,12 @@ final class Crashes {
 
     /** The first line of a report. Group 1 is that line without its timestamp. */
     private static final Pattern REPORT = Pattern.compile(
-            "^(?:\\[[^]]*] ?)*((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic|UBSAN:|pagealloc: "
-                    + "|\\w+: (?:Bad|Unused) swap|\\S+:\\d+: bad p[mu4g]d|page dumped because: VM_).*)$",
+            "^(?:\\[[^]]*] ?)*" // The timestamp, and any other prefix in brackets.
+                    + "((?:WARNING:|BUG[: ]|kernel BUG|Unable to handle (?!swap)|Internal error|Kernel panic"
+                    + "|UBSAN:|pagealloc: "
+                    + "|\\w+: (?:Bad|Unused) swap" // A function's complaint about a swap entry.
+                    + "|\\S+:\\d+: bad p[mu4g]d" // A corrupt entry at an upper level of the page tables.
+                    + "|page dumped because: VM_).*)$",
             Pattern.MULTILINE);
 
     /** A stack frame, such as {@code unuse_pte.isra.0+0x1c}. Group 1 is the function, without the compiler's suffix. */
@@ -107,8 +111,12 @@ final class Crashes {
                 .limit(isLockdepReport ? MAX_LOCKDEP_LINES : MAX_LINES)
                 .collect(Collectors.joining("\n"));
 
-        return new Failure(
-                kind, subject(kind, message, text) + (isLockdepReport ? " at " + locks : ""), call, message, detail, null, 0);
+        String subject = subject(kind, message, text) + (isLockdepReport ? " at " + locks : "");
+        return crash(kind, subject, call, message, detail);
+    }
+
+    private static Failure crash(Failure.Kind kind, String subject, int call, String message, String detail) {
+        return new Failure(kind, subject, call, message, detail, /* mismatch= */ null, /* amount= */ 0);
     }
 
     /**
@@ -120,6 +128,7 @@ final class Crashes {
                 .matcher(report)
                 .results()
                 .limit(2)
+                // Drop the "#2" with which lockdep numbers classes of the same name.
                 .map(match -> String.valueOf(match.group(1)).replaceFirst("#\\d+", ""))
                 .distinct()
                 .sorted()
@@ -132,12 +141,14 @@ final class Crashes {
      */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stack().length > 0;
+        // /proc/PID/stack puts "[<0>]" before each frame.
         String stack = spins ? symbolize.apply(trace.stack()) : trace.text().replace("[<0>]", "");
         String message = spins
                 ? "no return after " + Protocol.STALL_INSTRUCTIONS / 1_000_000 + " million instructions"
                 : "a call sleeps forever";
         // The innermost function of a loop differs from sample to sample; the system call does not.
-        return new Failure(Failure.Kind.STALL, firstFunction(spins ? SYSCALL_ENTRY : FUNCTION, stack), call, message, stack, null, 0);
+        String subject = firstFunction(spins ? SYSCALL_ENTRY : FUNCTION, stack);
+        return crash(Failure.Kind.STALL, subject, call, message, stack);
     }
 
     /** Returns the first stack dump that no program has provoked, or null. */
@@ -145,7 +156,7 @@ final class Crashes {
         for (Matcher dump = STACK_DUMP.matcher(console); dump.find(); ) {
             if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
                 String subject = String.valueOf(dump.group(2));
-                return new Failure(Failure.Kind.STACK_DUMP, subject, call, "dump_stack() ran", dump.group(), null, 0);
+                return crash(Failure.Kind.STACK_DUMP, subject, call, "dump_stack() ran", dump.group());
             }
         }
         return null;
@@ -153,6 +164,7 @@ final class Crashes {
 
     /** Classifies a report by its headline. */
     private static Failure.Kind kind(String line) {
+        // The headline of a WARN names a function with its offset, unlike that of a lockdep warning.
         if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
             return Failure.Kind.WARNING;
         }
@@ -173,6 +185,7 @@ final class Crashes {
         return Headlines.subject(line);
     }
 
+    /** Group 1 of the pattern's first match in a text; empty if there is none. */
     private static String firstFunction(Pattern function, String text) {
         Matcher matcher = function.matcher(text);
         return matcher.find() ? String.valueOf(matcher.group(1)) : "";

@@ -19,6 +19,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -56,7 +57,8 @@ public final class FeatureProbe {
      */
     public static Capabilities features(Runner runner) {
         runner.reset(DEFAULT_SETUP);
-        Probed probed = runner.image().remembered(Probed.class, () -> runner.withoutAccounting(() -> probeAll(runner)));
+        Supplier<Probed> probeWithoutCharge = () -> runner.withoutAccounting(() -> probeAll(runner));
+        Probed probed = runner.image().remembered(Probed.class, probeWithoutCharge);
         runner.account(probed.cost(), probed.coverage());
         return probed.features();
     }
@@ -119,7 +121,8 @@ public final class FeatureProbe {
             return whyNoHibernation(found, runner);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
-        if (feature.probe().contains("PMD") && pmdSize > MAX_HUGE_PAGE_BYTES) {
+        boolean usesPmdSizedPage = feature.probe().contains("PMD");
+        if (usesPmdSizedPage && pmdSize > MAX_HUGE_PAGE_BYTES) {
             return Reason.unavailable("pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest");
         }
         Program probe = probeProgram(found, feature);
@@ -135,6 +138,7 @@ public final class FeatureProbe {
         runner.reset(probe.setup());
         String before = vmstatLine(runner, event);
         Outcome outcome = runner.next(probe, /* profile= */ false);
+        // Call 0 is the setup, which applies the settings.
         for (int number = 0; number <= probe.calls().size(); number++) {
             Trace.Completion completion = outcome.trace().completion(number);
             Call call = number == 0 ? probe.setup() : probe.calls().get(number - 1);
@@ -151,7 +155,8 @@ public final class FeatureProbe {
         }
         String abandoned = outcome.abandoned();
         if (abandoned != null) {
-            // Without an error nothing speaks against the feature, and the search will report the early ends.
+            // The probe has ended early. Unless the executor, our program in the guest, has had an error, that says
+            // nothing against the feature. The search will then report that its programs end early.
             return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
@@ -177,6 +182,7 @@ public final class FeatureProbe {
         return null;
     }
 
+    /** Returns why hugetlb pages of a whole contiguous block of PMDs cannot be tested, or null if they can. */
     private static @Nullable Reason whyNoGiganticPages(Capabilities found) {
         if (found.pmdOrder() + found.contOrder() > Arg.HUGETLB.max()) {
             return Reason.unavailable("too large for pagetwin's guest");
@@ -184,6 +190,7 @@ public final class FeatureProbe {
         return found.has(Feature.PMD_HUGETLB) ? null : Reason.unavailable("no hugetlb");
     }
 
+    /** Returns why hibernation cannot be tested, or null if it can. */
     private static @Nullable Reason whyNoHibernation(Capabilities found, Runner runner) {
         runner.reset(DEFAULT_SETUP);
         if (!runner.vm().read("/sys/power/disk").text().contains("test_resume")) {

@@ -48,6 +48,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return new ConformanceReport(search, seen);
     }
 
+    /** The titles that any limit explains. */
     private List<String> listed() {
         return limits.values().stream().flatMap(List::stream).toList();
     }
@@ -60,15 +61,18 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     }
 
     /**
-     * The mismatches with a title that no limit explains. A limit that has a name explains only those in whose calls
-     * the model has run into it. In the others, {@code pagetwin linux run} would not warn of the limit.
+     * The mismatches with this title that no limit explains.
+     *
+     * <p>Some limits have a {@link PlanLimit}, which the model reports whenever a call runs into it. Such a limit
+     * explains a mismatch only if it was reported in the calls of that mismatch. Otherwise {@code pagetwin linux run}
+     * would not warn the user of it.
      */
     private List<Mismatch> unexplained(String title) {
         List<Mismatch> left = new ArrayList<>(mismatches(title));
         limits.forEach((limit, titles) -> {
-            PlanLimit name = limit.name();
+            PlanLimit reported = limit.name();
             if (titles.contains(title)) {
-                left.removeIf(mismatch -> name == null || mismatch.limitsMet().contains(name));
+                left.removeIf(mismatch -> reported == null || mismatch.limitsMet().contains(reported));
             }
         });
         return left;
@@ -88,6 +92,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
                 .sum();
     }
 
+    /** The number of calls after which Linux and the model have differed. */
     public int differingCalls() {
         return search.mismatches.values().stream().mapToInt(List::size).sum();
     }
@@ -136,6 +141,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
 
     /** The size of the search for each workload. */
     private Table workloadTable() {
+        // A ">" aligns a column to the right.
         Table table = new Table("workload", ">followed", ">states", ">calls", ">depth", "exhausted");
         for (Conformance.Searched workload : search.searched.values()) {
             long endStates = search.endStates(workload.workload());
@@ -154,6 +160,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return table;
     }
 
+    /** Adds a row with the size of each set, and the number of elements that only it has. */
     private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
         long inBoth = linux.stream().filter(model::contains).count();
         table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);

@@ -28,11 +28,19 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The Linux side of a {@link Conformance} search: a stock kernel under QEMU, which makes calls and shows the state of
  * its pages. Our QEMU plugin reads that state from the kernel's memory, which it can do only while no kernel thread is
- * at work on the pages. The programs are {@link Arg#SETTLED}, like those of a litmus test.
+ * at work on the pages. The programs have the setting {@link Arg#SETTLED}, like those of a litmus test.
+ *
+ * <p>A workload may be <i>scaled</i>: each page of the model then stands for {@link KernelWorkload#scale} real pages,
+ * so that a small folio of the model can stand for a large one of Linux.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
+    /** Sleeps so that the kernel's threads can finish their work, such as I/O. */
     private static final Call AWAIT_IO = Call.parse("sleep wait=3000");
+
+    /** Sleeps until ksmd has woken for the last time. */
     private static final Call AWAIT_KSMD = Call.parse("sleep wait=30000");
+
+    /** Clears the access flags of a process's PTEs. */
     private static final Call CLEAR_YOUNG = Call.parse("inspect walk=clear_refs");
 
     /** How often to try reading the state, with a sleep in between. */
@@ -64,7 +72,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     @Override
     public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
         // Many calls are tried after the same earlier ones. The runner keeps the state after those as a snapshot.
-        requirePassed(runner.pauseAfter(null, realProgram(workload, calls.subList(0, calls.size() - 1))), calls);
+        Program withoutLastCall = realProgram(workload, calls.subList(0, calls.size() - 1));
+        requirePassed(runner.pauseAfter(/* earlier= */ null, withoutLastCall), calls);
         Program program = realProgram(workload, calls);
         List<Call> observations = observeCalls(
                 workload, memoryAfter(Memory.initial(workload.start().setup()), calls));
@@ -89,7 +98,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
     private @Nullable List<AbstractPage> readPages(
             KernelWorkload workload, Program program, List<Call> observations, List<Call> calls) {
         Program observing = program.then(observations);
-        Trace trace = requirePassed(runner.resume(observing, false), calls);
+        Trace trace = requirePassed(runner.resume(observing, /* unchecked= */ false), calls);
         Map<String, AbstractPage> pages = new HashMap<>();
         for (int call = program.calls().size() + 1; call <= observing.calls().size(); call++) {
             GuestState state = trace.states().get(call);
@@ -98,9 +107,11 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
                 return null;
             }
             List<PageState> samples = PageState.of(observing, trace, call);
+            // Each call has observed the pages at both ends of its range.
             for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
                 AbstractPage page =
                         GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
+                // The name of the process and the model's number of the page, such as "A0".
                 String address = Arg.MM.text(end.mm()) + end.page() / workload.scale();
                 // A scaled-down folio has no contpte blocks in the model.
                 pages.put(address, page.with(Flag.CONT, workload.scale() == 1 && end.has("cont")));
@@ -169,6 +180,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return new Program(setup.with(Arg.SETTLED, true).with(Arg.READAHEAD, "none"), real);
     }
 
+    /** Converts the addresses and the length of a call from the model's pages to real ones. */
     private static Call scaledUp(Call call, KernelWorkload workload) {
         Call real = call;
         for (Arg arg : List.of(Arg.VA, Arg.LEN, Arg.TO)) {
@@ -177,6 +189,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
         return real;
     }
 
+    /** The VMAs that the specification predicts after some calls. A call that it does not define changes nothing. */
     private static Memory memoryAfter(Memory start, List<Call> calls) {
         Memory memory = start;
         for (Call call : calls) {

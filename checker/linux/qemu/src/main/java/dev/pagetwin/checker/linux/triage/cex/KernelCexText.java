@@ -34,10 +34,17 @@ public final class KernelCexText {
             "If a released kernel fails like this, it may be a security bug. Do not publish the"
                     + " program; see Documentation/process/security-bugs.rst.";
 
+    /** The column at which the text is wrapped. */
     static final int WIDTH = 78;
 
     /** The width of each of the two columns of a race. */
     private static final int COLUMN = (WIDTH - " | ".length()) / 2;
+
+    /** The column at which the meanings in the legend begin. */
+    private static final int LEGEND_INDENT = 16;
+
+    /** The two source locations of a race, when neither is known; see {@link #races}. */
+    private static final List<String> NO_PLACES = List.of("", "");
 
     private KernelCexText() {}
 
@@ -49,6 +56,7 @@ public final class KernelCexText {
         Failure failure = cex.finding().failure();
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
         lines.add("");
+        // First come the programs that must run before the failing one. Their calls have no numbers.
         List<Program> earlier = cex.finding().earlier();
         for (int i = 0; i < earlier.size(); i++) {
             lines.addAll(KernelCex.heading(cex.finding(), i));
@@ -61,12 +69,13 @@ public final class KernelCexText {
         for (Step step : program.steps()) {
             lines.addAll(
                     step.race()
-                            ? raceLines(step, number, failure, List.of("", ""))
+                            ? raceLines(step, number, failure, NO_PLACES)
                             : callLines(step.first(), number, failure, WIDTH));
             number += step.calls().size();
         }
         lines.add("");
         String heading = earlier.isEmpty() ? "FAIL: " : "FAIL in program " + (earlier.size() + 1) + ": ";
+        // A mere change of behaviour is not headed "FAIL".
         lines.addAll(wrap(failure.kind() == Failure.Kind.CHANGE ? "" : heading, failure.text()));
         failure.rationale().forEach(line -> lines.addAll(wrap("      ", line)));
         failure.fullDetail().lines().forEach(line -> lines.addAll(wrap("      ", line)));
@@ -104,7 +113,7 @@ public final class KernelCexText {
 
     private static List<String> legendLines(Program program) {
         List<String> lines = new ArrayList<>(List.of("", "Legend:"));
-        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", 16), meaning)));
+        legend(program).forEach((term, meaning) -> lines.addAll(wrap(pad("  " + term + " ", LEGEND_INDENT), meaning)));
         return lines;
     }
 
@@ -188,13 +197,15 @@ public final class KernelCexText {
         String divider = "-".repeat(COLUMN) + "-+-" + "-".repeat(COLUMN);
         List<String> lines = new ArrayList<>(List.of(divider, columns("      thread 1", "      thread 2"), divider));
         callLines(step.first(), number, failure, COLUMN).forEach(line -> lines.add(columns(line, "")));
-        lines.addAll(locationLines("preempted after ", places.get(0)));
+        String preemptedAfter = places.get(0);
+        String goesOnTo = places.get(1);
+        lines.addAll(locationLines("preempted after ", preemptedAfter));
         lines.add(columns("      ...", "      (" + step.first().get(Arg.DELAY) + " ns later)"));
         for (int i = 1; i < step.calls().size(); i++) {
             callLines(step.calls().get(i), number + i, failure, COLUMN)
                     .forEach(line -> lines.add(columns("      ...", line)));
         }
-        lines.addAll(locationLines("goes on to ", places.get(1)));
+        lines.addAll(locationLines("goes on to ", goesOnTo));
         lines.add(divider);
         return lines;
     }
@@ -207,6 +218,7 @@ public final class KernelCexText {
                 width);
     }
 
+    /** One line of a race, with a text for each thread. */
     private static String columns(String left, String right) {
         return (pad(left, COLUMN) + " | " + right).stripTrailing();
     }

@@ -18,7 +18,7 @@ import java.util.Set;
  * run, so a long program is read only in its last steps, and a large mapping only in its most telling pages.
  *
  * @param pauses the steps after which the pages are read
- * @param pages ascending; they are read in every process
+ * @param pages the numbers of the virtual pages to read, in ascending order; they are read in every process
  * @param partial whether a mapped page or an early call is left out
  * @param readsContent whether data and tags are read too
  * @param notes what is left out
@@ -30,9 +30,10 @@ record ReadingPlan(
         boolean partial,
         boolean readsContent,
         List<String> notes) {
+    /** The most steps after which pages are read. */
     private static final int MAX_PAUSES = 24;
 
-    /** Two contpte blocks of 4K pages. */
+    /** The most pages that are read in each process: enough for two contpte blocks of 4K pages. */
     private static final int MAX_PAGES = 32;
 
     /**
@@ -167,10 +168,12 @@ record ReadingPlan(
         return addresses;
     }
 
+    /** Whether a call moves pages to another address, as mremap does. */
     private static boolean moves(Call call) {
         return call.type().takes(Arg.TO);
     }
 
+    /** The first and the last page of a range, and then the pages just before and after it. */
     private static List<Integer> aroundEnds(Range range) {
         return List.of(range.va(), range.end() - 1, range.va() - 1, range.end());
     }
