@@ -77,7 +77,10 @@ public enum Guarantee {
      * @param revoked receives every guarantee that a method declares, but its override does not
      */
     private static void collect(
-            Class<?> type, Map<Signature, Set<Guarantee>> upheldByOverride, Set<Guarantee> declared, Set<Guarantee> revoked) {
+            Class<?> type,
+            Map<Signature, Set<Guarantee>> upheldByOverride,
+            Set<Guarantee> declared,
+            Set<Guarantee> revoked) {
         for (Method method : type.getDeclaredMethods()) {
             By by = method.getAnnotation(By.class);
             Set<Guarantee> annotated = by == null ? Set.of() : new HashSet<>(List.of(by.value()));

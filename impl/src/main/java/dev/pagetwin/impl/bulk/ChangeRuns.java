@@ -83,7 +83,8 @@ final class ChangeRuns extends PteRuns {
      * The fast loop that also reads each page: it stops at one that is large, or not tagged or exclusive as the new PTE
      * requires. Returns the number of PTEs that it has rewritten.
      */
-    private static int rewriteAttributes(long[] ptes, int at, int count, long from, long to, long[] frameWords, long requiredBits) {
+    private static int rewriteAttributes(
+            long[] ptes, int at, int count, long from, long to, long[] frameWords, long requiredBits) {
         for (int i = at; i < at + count; i++) {
             long pte = ptes[i];
             if (PteCodec.withoutPfn(pte) != from
@@ -182,7 +183,8 @@ final class ChangeRuns extends PteRuns {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
         long pte = PteCodec.canonical(ptes[from]);
-        boolean belongsToRun = swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.order(PteCodec.pfn(pte)) == 0;
+        boolean belongsToRun =
+                swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.order(PteCodec.pfn(pte)) == 0;
         if (!belongsToRun || ptes[to] != PteCodec.NONE) {
             return false;
         }

@@ -39,7 +39,8 @@ final class MapRuns extends PteRuns {
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
-                i += countBatched(FastLoop.FORK, shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect));
+                i += countBatched(
+                        FastLoop.FORK, shareRun(ptes, from + i, to + i, count - i, frameWords, setPteHasEffect));
             }
             if (i == count || !forkOne(mm, child, Ids.vpn(va + i), from + i, to + i)) {
                 break;

@@ -84,7 +84,8 @@ final class SwapOutRuns extends PteRuns {
      * The fast loop, for untagged pages, which have no tags to save. Moves each page's data to its slot, frees the
      * frame and writes the swap entry. Returns the number of pages.
      */
-    private static int swapOutUntagged(long[] ptes, int at, int count, long[] frameWords, SwapMap swap, @SlotNo int slot) {
+    private static int swapOutUntagged(
+            long[] ptes, int at, int count, long[] frameWords, SwapMap swap, @SlotNo int slot) {
         long entry = swap.entry(slot, /* exclusive= */ false);
         for (int i = 0; i < count; i++) {
             long pte = ptes[at + i];

@@ -131,12 +131,14 @@ final class PteCounts {
         actual.recount(words);
         for (int i = 0; i < blocks.length; i++) {
             if (i % (1 << KIND_BITS) != EMPTY && blocks[i] != actual.blocks[i]) {
-                return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has " + actual.blocks[i];
+                return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has "
+                        + actual.blocks[i];
             }
         }
         for (int i = 0; i < groups.length; i++) {
             if (i % (1 << KIND_BITS) != EMPTY && groups[i] != actual.groups[i]) {
-                return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has " + actual.groups[i];
+                return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has "
+                        + actual.groups[i];
             }
         }
         return "";

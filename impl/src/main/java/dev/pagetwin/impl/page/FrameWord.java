@@ -38,7 +38,8 @@ public final class FrameWord {
     private static final long LARGE_OR_CACHED = FrameWords.ORDER | FrameWords.SLOT;
 
     /** The fields that {@link #isPrivate} tests. Apart from the two counts, they must be 0. */
-    private static final long PRIVATE_MASK = LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
+    private static final long PRIVATE_MASK =
+            LARGE_OR_CACHED | FrameWords.LOCK | FrameWords.COUNTS | LAZY_FREE | WRITEBACK | MOVED;
 
     private FrameWord() {}
 
@@ -71,7 +72,9 @@ public final class FrameWord {
 
     /** Whether the page is order-0, outside the swap cache, and mapped several times, with both counts below 128. */
     public static boolean isShared(long word) {
-        return (word & (LARGE_OR_CACHED | COUNT_TOP_BITS)) == 0 && (word & SEVERAL_REFERENCES) != 0 && (word & SEVERAL_MAPPINGS) != 0;
+        return (word & (LARGE_OR_CACHED | COUNT_TOP_BITS)) == 0
+                && (word & SEVERAL_REFERENCES) != 0
+                && (word & SEVERAL_MAPPINGS) != 0;
     }
 
     /** Drops a reference and a mapping of a shared anonymous page. */

@@ -1,70 +1,70 @@
 package dev.pagetwin.impl.path;
 
+import dev.pagetwin.impl.Geometry;
+import dev.pagetwin.impl.Tuning;
+import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.path.access.Age;
-import dev.pagetwin.impl.path.large.Batch;
-import dev.pagetwin.impl.path.large.Collapse;
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.fork.Cow;
 import dev.pagetwin.impl.path.access.DirtyPte;
-import dev.pagetwin.impl.path.fork.Dma;
-import dev.pagetwin.impl.path.vma.Exit;
 import dev.pagetwin.impl.path.access.Fault;
-import dev.pagetwin.impl.path.swap.FlushSlot;
+import dev.pagetwin.impl.path.access.GupWrite;
+import dev.pagetwin.impl.path.access.Ldg;
+import dev.pagetwin.impl.path.access.Load;
+import dev.pagetwin.impl.path.access.Ptrace;
+import dev.pagetwin.impl.path.access.Smmu;
+import dev.pagetwin.impl.path.access.Stg;
+import dev.pagetwin.impl.path.access.Store;
+import dev.pagetwin.impl.path.access.TagHeap;
+import dev.pagetwin.impl.path.access.TagRange;
+import dev.pagetwin.impl.path.fork.Cow;
+import dev.pagetwin.impl.path.fork.Dma;
 import dev.pagetwin.impl.path.fork.Fork;
 import dev.pagetwin.impl.path.fork.ForkCopy;
-import dev.pagetwin.impl.path.swap.FreeSwap;
-import dev.pagetwin.impl.path.access.GupWrite;
 import dev.pagetwin.impl.path.fork.Ksm;
+import dev.pagetwin.impl.path.fork.Pin;
+import dev.pagetwin.impl.path.fork.Unpin;
+import dev.pagetwin.impl.path.fork.Unshare;
+import dev.pagetwin.impl.path.fork.ZeroPage;
+import dev.pagetwin.impl.path.large.Batch;
+import dev.pagetwin.impl.path.large.Collapse;
 import dev.pagetwin.impl.path.large.Large;
 import dev.pagetwin.impl.path.large.LargeReuse;
 import dev.pagetwin.impl.path.large.LargeSwapIn;
-import dev.pagetwin.impl.path.swap.LazyFree;
-import dev.pagetwin.impl.path.access.Ldg;
-import dev.pagetwin.impl.path.access.Load;
-import dev.pagetwin.impl.path.vma.Madvise;
-import dev.pagetwin.impl.path.vma.MadviseFork;
+import dev.pagetwin.impl.path.large.Pmd;
+import dev.pagetwin.impl.path.large.ReplaceFolio;
+import dev.pagetwin.impl.path.large.Split;
+import dev.pagetwin.impl.path.large.WritableSwapIn;
 import dev.pagetwin.impl.path.migrate.Migrate;
 import dev.pagetwin.impl.path.migrate.MigrateAlloc;
+import dev.pagetwin.impl.path.migrate.SoftOffline;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.path.shmem.Pageout;
+import dev.pagetwin.impl.path.shmem.Punch;
+import dev.pagetwin.impl.path.shmem.Shmem;
+import dev.pagetwin.impl.path.swap.FlushSlot;
+import dev.pagetwin.impl.path.swap.FreeSwap;
+import dev.pagetwin.impl.path.swap.LazyFree;
+import dev.pagetwin.impl.path.swap.Readahead;
+import dev.pagetwin.impl.path.swap.Reclaim;
+import dev.pagetwin.impl.path.swap.SwapIn;
+import dev.pagetwin.impl.path.swap.SwapInFree;
+import dev.pagetwin.impl.path.swap.Swapoff;
+import dev.pagetwin.impl.path.swap.Swapon;
+import dev.pagetwin.impl.path.swap.Unuse;
+import dev.pagetwin.impl.path.swap.Willneed;
+import dev.pagetwin.impl.path.tagstorage.Storage;
+import dev.pagetwin.impl.path.tagstorage.TaggedAlloc;
+import dev.pagetwin.impl.path.vma.Exit;
+import dev.pagetwin.impl.path.vma.Madvise;
+import dev.pagetwin.impl.path.vma.MadviseFork;
 import dev.pagetwin.impl.path.vma.Mlock;
 import dev.pagetwin.impl.path.vma.Mmap;
 import dev.pagetwin.impl.path.vma.Mprotect;
 import dev.pagetwin.impl.path.vma.Mremap;
 import dev.pagetwin.impl.path.vma.Munlock;
 import dev.pagetwin.impl.path.vma.Munmap;
-import dev.pagetwin.impl.path.shmem.Pageout;
-import dev.pagetwin.impl.path.shared.Paths;
-import dev.pagetwin.impl.path.fork.Pin;
-import dev.pagetwin.impl.path.large.Pmd;
-import dev.pagetwin.impl.path.access.Ptrace;
-import dev.pagetwin.impl.path.shmem.Punch;
-import dev.pagetwin.impl.path.swap.Readahead;
-import dev.pagetwin.impl.path.swap.Reclaim;
-import dev.pagetwin.impl.path.large.ReplaceFolio;
-import dev.pagetwin.impl.path.shmem.Shmem;
-import dev.pagetwin.impl.path.access.Smmu;
-import dev.pagetwin.impl.path.migrate.SoftOffline;
-import dev.pagetwin.impl.path.large.Split;
-import dev.pagetwin.impl.path.access.Stg;
-import dev.pagetwin.impl.path.tagstorage.Storage;
-import dev.pagetwin.impl.path.access.Store;
-import dev.pagetwin.impl.path.swap.SwapIn;
-import dev.pagetwin.impl.path.swap.SwapInFree;
-import dev.pagetwin.impl.path.swap.Swapoff;
-import dev.pagetwin.impl.path.swap.Swapon;
-import dev.pagetwin.impl.path.access.TagHeap;
 import dev.pagetwin.impl.path.vma.TagInit;
-import dev.pagetwin.impl.path.access.TagRange;
-import dev.pagetwin.impl.path.tagstorage.TaggedAlloc;
-import dev.pagetwin.impl.path.fork.Unpin;
-import dev.pagetwin.impl.path.fork.Unshare;
-import dev.pagetwin.impl.path.swap.Unuse;
-import dev.pagetwin.impl.path.swap.Willneed;
-import dev.pagetwin.impl.path.large.WritableSwapIn;
 import dev.pagetwin.impl.path.vma.Zap;
-import dev.pagetwin.impl.path.fork.ZeroPage;
-import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.Tuning;
-import dev.pagetwin.impl.arch.ArchHooks;
 
 /**
  * All code paths of a kernel. Their public methods are <em>steps</em>: atomic operations between which other threads
@@ -140,7 +140,13 @@ public class KernelPaths {
     public final ReplaceFolio replaceFolio;
 
     protected KernelPaths(Geometry geometry, Tuning tuning, ArchHooks design, Paths paths) {
-        core = new Core(geometry, tuning, design, paths, k -> paths.make(Zap.class, k, Zap::new), k -> paths.make(Pmd.class, k, Pmd::new));
+        core = new Core(
+                geometry,
+                tuning,
+                design,
+                paths,
+                k -> paths.make(Zap.class, k, Zap::new),
+                k -> paths.make(Pmd.class, k, Pmd::new));
         mmap = paths.make(Mmap.class, core, Mmap::new);
         munmap = paths.make(Munmap.class, core, Munmap::new);
         mprotect = paths.make(Mprotect.class, core, Mprotect::new);

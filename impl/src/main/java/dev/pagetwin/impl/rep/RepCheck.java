@@ -195,7 +195,9 @@ public final class RepCheck {
         if (off >= k.geometry.offsets() || hasOffset != VmaFlags.shared(vma)) {
             throw new RepError("mm " + mm + ", va " + va + ": maps offset " + off + " of the file");
         }
-        String problem = k.mms.alive(mm) || isUnmapped ? describeBadPte(pte) : "something is mapped in an mm that does not exist";
+        String problem = k.mms.alive(mm) || isUnmapped
+                ? describeBadPte(pte)
+                : "something is mapped in an mm that does not exist";
         if (!problem.isEmpty()) {
             throw new RepError("mm " + mm + ", va " + va + ": " + problem);
         }
@@ -264,7 +266,8 @@ public final class RepCheck {
         // Whoever holds the folio's lock also holds a reference.
         int expectedRefcount = references[head] + swapCacheRefs + (k.frames.locked(pfn) ? 1 : 0);
         if (k.frames.refcount(pfn) != expectedRefcount) {
-            throw new RepError("pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + expectedRefcount);
+            throw new RepError(
+                    "pfn " + pfn + ": _refcount is " + k.frames.refcount(pfn) + ", references " + expectedRefcount);
         }
         if (k.frames.pincount(pfn) != pins[head]) {
             throw new RepError("pfn " + pfn + ": _pincount is " + k.frames.pincount(pfn) + ", pins " + pins[head]);
@@ -278,7 +281,9 @@ public final class RepCheck {
         boolean consistent = k.frames.isFree(pfn) ? isCleared(pfn) && expectedRefcount == 0 : expectedRefcount != 0;
         if (!consistent) {
             throw new RepError("pfn " + pfn
-                    + (expectedRefcount == 0 ? ": has no references, but is not free and cleared" : ": is free, but referenced"));
+                    + (expectedRefcount == 0
+                            ? ": has no references, but is not free and cleared"
+                            : ": is free, but referenced"));
         }
         checkCacheFlags(pfn, slot);
     }
@@ -355,7 +360,8 @@ public final class RepCheck {
     /** Compares a slot's swap count with the first pass, and checks its flags and its page in the swap cache. */
     private void checkSlot(@SlotNo int slot) {
         if (k.swap.count(slot) != Math.min(swapEntries[slot], SwapMap.MAX_COUNT)) {
-            throw new RepError("slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries[slot]);
+            throw new RepError(
+                    "slot " + slot + ": counts " + k.swap.count(slot) + ", swap entries " + swapEntries[slot]);
         }
         @PfnNo int cached = k.swap.cachedAt(slot);
         if (!isIndexOrNone(cached, k.geometry.frames())) {
@@ -370,7 +376,8 @@ public final class RepCheck {
             throw new RepError("slot " + slot + ": SWAP_HAS_CACHE has several owners");
         }
         if (k.swap.hasCache(slot) != (cacheOwners == 1)) {
-            throw new RepError("slot " + slot + ": SWAP_HAS_CACHE is " + k.swap.hasCache(slot) + ", for " + cacheOwners);
+            throw new RepError(
+                    "slot " + slot + ": SWAP_HAS_CACHE is " + k.swap.hasCache(slot) + ", for " + cacheOwners);
         }
         if (k.swap.inSlotCache(slot) && (swapEntries[slot] > 0 || !mayBeInSlotCache(Ids.slot(slot)))) {
             throw new RepError("slot " + slot + ": is in the swap slot cache, but in use or the cache is off");

@@ -27,9 +27,9 @@ import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.VmaFlags;
 import dev.pagetwin.impl.path.large.Pmd;
 import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.vma.Zap;
-import dev.pagetwin.impl.path.vma.Mprotect;
 import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.path.vma.Mprotect;
+import dev.pagetwin.impl.path.vma.Zap;
 import dev.pagetwin.spec.id.Prot;
 import java.lang.management.ManagementFactory;
 import java.util.EnumMap;
@@ -286,7 +286,13 @@ class BulkTest {
     void ordinaryPtesAreProcessedInBlocks() {
         Geometry g = new Geometry(2, PAGES, PAGES, PAGES, 256);
         ArchHooks design = new MteSwapTags();
-        Core core = new Core(g, new Tuning(/* slotCache= */ false, /* syncDevice= */ false), design, Paths.REFERENCE, Zap::new, Pmd::new);
+        Core core = new Core(
+                g,
+                new Tuning(/* slotCache= */ false, /* syncDevice= */ false),
+                design,
+                Paths.REFERENCE,
+                Zap::new,
+                Pmd::new);
         design.attach(core.tagAccess);
         Set<Guarantee> guarantees = Guarantee.of(design);
         MapRuns mapRuns = new MapRuns(core, guarantees);

@@ -99,7 +99,8 @@ final class Tlb {
         if (now != null) {
             List<StaleTranslation> near = staleNear(store.entry());
             for (StaleTranslation stale : near) {
-                boolean isEarlierValueOfEntry = stale.store != store && stale.store.entry().equals(store.entry());
+                boolean isEarlierValueOfEntry =
+                        stale.store != store && stale.store.entry().equals(store.entry());
                 if (!stale.restored && isEarlierValueOfEntry) {
                     noteNewEntry(stale, store, now);
                 }

@@ -107,7 +107,8 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return List.of(
                 preset.name(),
                 preset.theme(),
-                Printer.bounds(preset.bounds()) + " " + Printer.profile(preset.bounds().profile()),
+                Printer.bounds(preset.bounds()) + " "
+                        + Printer.profile(preset.bounds().profile()),
                 "enabled: " + String.join(", ", preset.operations()),
                 "disabled: " + (disabled.isEmpty() ? "none" : String.join(", ", disabled)));
     }

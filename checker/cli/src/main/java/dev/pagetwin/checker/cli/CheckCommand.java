@@ -125,7 +125,8 @@ final class CheckCommand extends Command {
      * One round of {@code --watch}: replays the failure of the previous round, and searches only if that now passes.
      * The replay and the search each load the design, so that the replay does not add to the search's coverage.
      */
-    private RunResult replayAndCheck(DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
+    private RunResult replayAndCheck(
+            DesignOptions designOptions, @Nullable Counterexample lastFailure, RunContext context) {
         if (lastFailure != null) {
             Design design = designOptions.design();
             RunResult stillFailing = LastFailure.replay(lastFailure, design, comparison.of(design), context);
@@ -140,8 +141,8 @@ final class CheckCommand extends Command {
         try (@Nullable SearchCluster cluster = engine.connect()) {
             Design design = designOptions.selected();
             Compare compare = comparison.of(design);
-            RandomCheck.Settings settings =
-                    new RandomCheck.Settings(presets.names(), counterexamples, verbose, designOptions.on(cluster, compare));
+            RandomCheck.Settings settings = new RandomCheck.Settings(
+                    presets.names(), counterexamples, verbose, designOptions.on(cluster, compare));
             return new DesignTarget(design, compare, settings, null).check(context);
         }
     }

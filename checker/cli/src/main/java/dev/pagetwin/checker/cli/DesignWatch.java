@@ -152,7 +152,9 @@ final class DesignWatch {
         if (isStoppedOrOutdated(saves)) {
             throw cancelled(counterexampleFile);
         }
-        lastFailure = counterexampleFile == null ? null : CexFiles.read(counterexampleFile).counterexample();
+        lastFailure = counterexampleFile == null
+                ? null
+                : CexFiles.read(counterexampleFile).counterexample();
         return result;
     }
 
@@ -162,7 +164,8 @@ final class DesignWatch {
 
     private Cancelled cancelled(@Nullable Path counterexampleFile) {
         if (counterexampleFile != null) {
-            printLine("watch: the cancelled search has written " + counterexampleFile + ", which may not be fully shrunk");
+            printLine("watch: the cancelled search has written " + counterexampleFile
+                    + ", which may not be fully shrunk");
         }
         return new Cancelled();
     }
@@ -171,7 +174,8 @@ final class DesignWatch {
     private RunResult checkUntilSave(DesignOptions version, DesignSaves saves, RunContext context) {
         AtomicBoolean cancel = new AtomicBoolean();
         Counterexample replayed = lastFailure;
-        FutureTask<RunResult> task = new FutureTask<>(() -> check.run(version, replayed, context.withStop(cancel::get)));
+        FutureTask<RunResult> task =
+                new FutureTask<>(() -> check.run(version, replayed, context.withStop(cancel::get)));
         Thread thread = new Thread(task, "round");
         thread.setDaemon(true);
         thread.start();

@@ -102,7 +102,8 @@ final class ExploreCommand extends Command {
         SeededBug seededBug = bug == null ? null : Names.bug("--bug", bug);
         rejectConflicts();
         search.checkWritable();
-        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> explore(seededBug, context));
+        return reports.run(
+                this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> explore(seededBug, context));
     }
 
     private void rejectConflicts() {

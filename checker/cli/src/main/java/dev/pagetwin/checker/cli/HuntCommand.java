@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import java.util.concurrent.atomic.AtomicReference;
 import dev.pagetwin.checker.cli.options.BudgetOptions;
 import dev.pagetwin.checker.cli.options.Command;
 import dev.pagetwin.checker.cli.options.Converters;
@@ -34,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicReference;
 import org.checkerframework.checker.nullness.qual.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
@@ -99,6 +99,7 @@ final class HuntCommand extends Command {
     private final Throughput throughput = new Throughput();
     /** One result for each bug that has been searched for so far. */
     private final List<TestResult> tests = new ArrayList<>();
+
     private long totalSteps;
 
     /**
@@ -111,7 +112,12 @@ final class HuntCommand extends Command {
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
         return reports.run(
-                this, budgetOptions.budget(), seedOptions.seed(), /* threads= */ null, out, context -> hunt(bugs, context.progress()));
+                this,
+                budgetOptions.budget(),
+                seedOptions.seed(),
+                /* threads= */ null,
+                out,
+                context -> hunt(bugs, context.progress()));
     }
 
     /** Searches for each bug in turn. After Ctrl-C, the remaining bugs are reported as interrupted. */
@@ -191,41 +197,44 @@ final class HuntCommand extends Command {
             tests.add(ModelVerdicts.judge(new Hunted(bug.id(), /* found= */ false, reason)));
         }
         return new HuntReport.Row(detection, String.join("; ", fileNotes), nanos);
-        }
+    }
 
-        /** Writes to the directory of {@code --out}, or else of {@code --html}. Returns null if no file was written. */
-        private @Nullable Path writeCounterexample(SeededBug bug, Counterexample cex) {
-            Path directory = out != null ? out : reports.html();
-            if (directory == null) {
-                return null;
-            }
-            Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
-            return tryWrite(file, cex, reports.json()) ? file : null;
+    /** Writes to the directory of {@code --out}, or else of {@code --html}. Returns null if no file was written. */
+    private @Nullable Path writeCounterexample(SeededBug bug, Counterexample cex) {
+        Path directory = out != null ? out : reports.html();
+        if (directory == null) {
+            return null;
         }
+        Path file = directory.resolve(bug.id() + Counterexamples.EXTENSION);
+        return tryWrite(file, cex, reports.json()) ? file : null;
+    }
 
-        /** The test result for a bug that was found, with links to its counterexample if that is in a file. */
-        private static TestResult resultOfFoundBug(SeededBug bug, Counterexample cex, @Nullable Path file) {
-            TestResult test = ModelVerdicts.judge(new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
-            if (file == null) {
-                return test;
-            }
-            String replay = FailureAdvice.replayCommand(cex, bug.design(), file.toAbsolutePath().normalize().toString());
-            return test.withCounterexample(file)
-                    .withLocation(Locations.of(cex, file.toString()))
-                    .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay).html());
+    /** The test result for a bug that was found, with links to its counterexample if that is in a file. */
+    private static TestResult resultOfFoundBug(SeededBug bug, Counterexample cex, @Nullable Path file) {
+        TestResult test = ModelVerdicts.judge(
+                new Hunted(bug.id(), /* found= */ true, cex.divergence().summary()));
+        if (file == null) {
+            return test;
         }
+        String replay = FailureAdvice.replayCommand(
+                cex, bug.design(), file.toAbsolutePath().normalize().toString());
+        return test.withCounterexample(file)
+                .withLocation(Locations.of(cex, file.toString()))
+                .withHtml(() -> CexPage.ofFailure(cex, RecordedRun.of(cex, bug.design()), bug.design(), replay)
+                        .html());
+    }
 
-        /** Updates the bug's committed counterexample, and returns a status for the report. */
-        private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
-            boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
-            if (shrinkingWasInterrupted) {
-                return "not blessed: interrupted";
-            }
-            // If the write fails, tryWrite reports the error and the status keeps its first value.
-            AtomicReference<String> status = new AtomicReference<>("not written");
-            root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
-            return status.get();
+    /** Updates the bug's committed counterexample, and returns a status for the report. */
+    private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
+        boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
+        if (shrinkingWasInterrupted) {
+            return "not blessed: interrupted";
         }
+        // If the write fails, tryWrite reports the error and the status keeps its first value.
+        AtomicReference<String> status = new AtomicReference<>("not written");
+        root().tryWrite(() -> status.set(blesser.bless(bug, cex)));
+        return status.get();
+    }
 
     /** Shows one bug's search as a share of the step budget, or of the time budget if the steps are unlimited. */
     private Progress progress(String label, long startNanos, Progress reporter) {

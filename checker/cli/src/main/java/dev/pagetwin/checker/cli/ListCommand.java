@@ -62,8 +62,7 @@ final class ListCommand extends Command {
         Catalog catalog = switch (list) {
             case "designs" -> Catalog.designs();
             case "features" -> PresetLists.features(word);
-            case "presets" ->
-                presetCatalog();
+            case "presets" -> presetCatalog();
             case "bugs" -> Catalog.bugs();
             case "ops" -> Catalog.ops(PresetSelection.one("--preset", preset).bounds(), word);
             case "invariants" -> Catalog.invariants();

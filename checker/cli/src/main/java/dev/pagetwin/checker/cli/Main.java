@@ -98,7 +98,8 @@ public final class Main {
 
     /** Words picocli's error like our other messages: what was found, and what was expected. */
     private static String usageError(ParameterException e) {
-        if (e instanceof UnmatchedArgumentException unmatched && !unmatched.getUnmatched().isEmpty()) {
+        if (e instanceof UnmatchedArgumentException unmatched
+                && !unmatched.getUnmatched().isEmpty()) {
             boolean expectsCommand = !e.getCommandLine().getSubcommands().isEmpty();
             List<String> suggestions = unmatched.getSuggestions();
             String guess = suggestions.isEmpty() ? "" : "; did you mean " + String.join(" or ", suggestions) + "?";

@@ -66,10 +66,16 @@ final class ReplayCommand extends Command {
         // Step files are always listed, since the user runs them to see the result of each step.
         listsEveryFile = inputs.size() == 1 || inputs.stream().allMatch(StepFileRunner::accepts);
         designs.rehearse(inputs);
-        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
-            Design design = designs.selected();
-            return new FileCheck(design, comparison.of(design), context).run(inputs);
-        });
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                /* threads= */ null,
+                out,
+                context -> {
+                    Design design = designs.selected();
+                    return new FileCheck(design, comparison.of(design), context).run(inputs);
+                });
     }
 
     /**

@@ -141,7 +141,8 @@ final class ReviewCommand extends Command {
                     policies.seed(),
                     reporter,
                     stop(),
-                    (workload, resultsSoFar) -> show(new PoliciesReport(resultsSoFar).lines(workload, paint()), reporter)));
+                    (workload, resultsSoFar) ->
+                            show(new PoliciesReport(resultsSoFar).lines(workload, paint()), reporter)));
             show(report.legend(paint()), reporter);
         }
         return printVerdict(report::json, report.sentence(), report.verdict());

@@ -177,7 +177,9 @@ public final class StepShow {
         if (design != null) {
             Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         }
-        write(html, () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
+        write(
+                html,
+                () -> CexPage.ofFailure(cex, recording, design, replayCommand).html());
         write(itf, () -> Json.text(Itf.of(cex, withAllStates(cex, design, recording))) + "\n");
         if (json) {
             command.printJson(CexJson.of(cex));

@@ -156,7 +156,8 @@ public abstract class ArchitectureRules {
     protected void onlyTheAbstractionReadsTheStateOfTheImplementation() {
         noClasses()
                 .that(resideInAPackage("dev.pagetwin.checker..")
-                        .and(DescribedPredicate.not(belongTo(nameMatching(ABSTRACTION)).or(within(CONTPTE_ABSTRACTION)))))
+                        .and(DescribedPredicate.not(
+                                belongTo(nameMatching(ABSTRACTION)).or(within(CONTPTE_ABSTRACTION)))))
                 .should()
                 .dependOnClassesThat(within(KERNEL_VIEW))
                 .check(CLASSES);

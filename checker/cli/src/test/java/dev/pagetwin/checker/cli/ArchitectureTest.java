@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.cli;
 
-import java.util.stream.Collectors;
-import java.util.Map;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
@@ -127,7 +125,8 @@ class ArchitectureTest extends ArchitectureRules {
                 .resideInAPackage("dev.pagetwin.checker.model..")
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("javax.tools..", "org.objectweb.asm.tree..", "org.jacoco..", "com.esotericsoftware..")
+                .resideInAnyPackage(
+                        "javax.tools..", "org.objectweb.asm.tree..", "org.jacoco..", "com.esotericsoftware..")
                 .orShould()
                 .beAssignableTo(ClassLoader.class)
                 .check(CLASSES);

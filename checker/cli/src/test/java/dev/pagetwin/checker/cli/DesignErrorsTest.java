@@ -3,9 +3,9 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.script.steps.StepFile;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

@@ -31,7 +31,9 @@ final class MarkdownLines {
             if (line.stripLeading().startsWith("```")) {
                 inCodeBlock = !inCodeBlock;
             }
-            if (inCodeBlock || line.length() <= COLUMNS || UNBREAKABLE.matcher(line).matches()) {
+            if (inCodeBlock
+                    || line.length() <= COLUMNS
+                    || UNBREAKABLE.matcher(line).matches()) {
                 lines.add(line);
             } else {
                 lines.addAll(sentencesOf(line));
@@ -43,7 +45,8 @@ final class MarkdownLines {
     private static List<String> sentencesOf(String line) {
         Matcher bullet = INDENT_AND_BULLET.matcher(line);
         int indent = bullet.lookingAt() ? bullet.end() : 0;
-        String masked = SPAN.matcher(line).replaceAll(span -> "x".repeat(span.group().length()));
+        String masked =
+                SPAN.matcher(line).replaceAll(span -> "x".repeat(span.group().length()));
 
         List<String> sentences = new ArrayList<>();
         String prefix = line.substring(0, indent);

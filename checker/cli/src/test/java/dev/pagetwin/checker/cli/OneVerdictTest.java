@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.Verdict;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.jqwik.DiscardOutput;
 import dev.pagetwin.checker.jqwik.LockstepContract;
 import dev.pagetwin.checker.model.bug.SeededBug;
@@ -15,7 +16,6 @@ import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import java.io.ByteArrayOutputStream;

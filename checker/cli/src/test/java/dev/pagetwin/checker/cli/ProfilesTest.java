@@ -3,10 +3,10 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.ExitCode;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.StoreDesign;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.random.generate.Generator;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

@@ -203,7 +203,8 @@ class ReferenceBugTest {
     @Test
     @Tag("nightly")
     void anEndlessLoopFails() throws Exception {
-        breakPath("swap", "Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
+        breakPath(
+                "swap", "Unuse", "[\\w.]+\\.swapRestore\\(.*", "while (k.geometry.slots() > 0) { k.swap.hashCode(); }");
         String file = assertFailsWithAFile(withBrokenReference("check"), "does not return from restore in Unuse.java");
         assertThat(CliRun.of("replay", file).code()).isEqualTo(ExitCode.PASS);
     }
@@ -234,7 +235,8 @@ class ReferenceBugTest {
     @Tag("nightly")
     void aFailureThatDoesNotRepeatFails() throws Exception {
         breakPath(
-                "access", "Ldg",
+                "access",
+                "Ldg",
                 "public long ldg\\(.*",
                 "private static int calls; $0 if (++calls == 1000) { return ResultCode.OK; }");
         assertFailsWithAFile(withBrokenReference("check", "--design=mte", "--threads=1"), "Look for a static field");

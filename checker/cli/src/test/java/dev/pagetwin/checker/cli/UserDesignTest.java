@@ -3,8 +3,8 @@ package dev.pagetwin.checker.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.Question;
 import dev.pagetwin.checker.model.explore.engine.Options;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.File;

@@ -80,7 +80,8 @@ final class DesignConstructors {
         }
         if (calls.isEmpty()) {
             throw new DesignException("design " + design.getName() + ": found "
-                    + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.in(name)) + ", expected " + signatures);
+                    + (values.isEmpty() ? "no parameters" : "the parameters " + DesignParameters.in(name))
+                    + ", expected " + signatures);
         }
         throw new DesignException("design " + name + ": " + calls.size()
                 + " constructors take these parameters; keep only one of " + signatures);
@@ -97,7 +98,8 @@ final class DesignConstructors {
         }
         if (!DesignParameters.isList(list)) {
             throw new DesignException("design " + DesignParameters.strip(name) + ": found " + DesignParameters.in(name)
-                    + ", expected parameters such as (8,true,LAZY), in at most " + DesignParameters.MAX_LENGTH + " characters");
+                    + ", expected parameters such as (8,true,LAZY), in at most " + DesignParameters.MAX_LENGTH
+                    + " characters");
         }
         return List.of(list.substring(1, list.length() - 1).split(","));
     }

@@ -63,6 +63,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
 
     /** The full name of the design's class. */
     private final String design;
+
     private final ClassLoader parent;
     private final URLClassLoader tools;
     private final LibraryLoader libraries;
@@ -130,9 +131,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     private boolean isOwn(String name, URL file) {
         return ownByPackage.computeIfAbsent(
                 name.substring(0, name.lastIndexOf('.') + 1),
-                packageName -> isInDirectory(file)
-                        || beginsLikeDesign(packageName)
-                        || refersToPagetwin(file));
+                packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
     }
 
     /** A class file has the names of all classes that it uses as plain text. */

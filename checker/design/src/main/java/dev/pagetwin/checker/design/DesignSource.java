@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
 public record DesignSource(Path file, String className, Path classes, List<Path> libraries, List<Path> directories) {
     /** Matches a path that ends in {@code .java}, optionally followed by parameters in parentheses. */
     private static final Pattern WITH_PARAMETERS = Pattern.compile(".*\\.java(\\([^/]*)?", Pattern.DOTALL);
+
     private static final Pattern FILE_OF_CLASS =
             Pattern.compile("\\p{javaJavaIdentifierStart}\\p{javaJavaIdentifierPart}*\\.java");
     private static final String SUFFIX = ".java";

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Suggestion;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.check.Replays;
-import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.bug.input.CexFiles;
+import dev.pagetwin.checker.model.check.Replays;
+import dev.pagetwin.checker.model.check.StepFileRunner;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.ReferenceBug;
 import dev.pagetwin.checker.model.twin.Compare;

@@ -1,13 +1,9 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.code.DesignProbe;
-import dev.pagetwin.checker.model.code.DesignOrigin;
-import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.DesignParameters;
-import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.inspect.Inspector;
 import dev.pagetwin.checker.design.inspect.TestStatics;
 import dev.pagetwin.checker.design.inspect.Wiring;
@@ -15,10 +11,14 @@ import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.design.lines.LineCoverage;
 import dev.pagetwin.checker.design.lines.StaticReads;
 import dev.pagetwin.checker.design.trace.HookRecorder;
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.design.guard.DesignOutput;
+import dev.pagetwin.checker.model.code.DesignOrigin;
+import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignParameters;
+import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
@@ -73,6 +73,7 @@ public final class UserDesign implements Design {
 
     /** The constructor and the arguments with which each instance is created. */
     private final DesignConstructors.Call constructorCall;
+
     private final DesignLoader loader;
     private final TestStatics testStatics;
     private final List<Path> classpath;
@@ -84,6 +85,7 @@ public final class UserDesign implements Design {
 
     /** Whether the design's code asks for the CPU's break-before-make level, and so must be tested on every CPU. */
     private final boolean asksForBbmLevel;
+
     private final LineCoverage lineCoverage;
 
     /** An instance that never runs. It says which hooks the design has, and how they are configured. */
@@ -107,7 +109,11 @@ public final class UserDesign implements Design {
         this.triesLocks = loader.lineCoverage().mayCall(TRYLOCK_METHODS);
         this.asksForBbmLevel = loader.lineCoverage().mayCall(BBM_LEVEL_METHOD);
         this.inspector = new Inspector(
-                () -> instantiateOrReject(constructorCall), loader.loaded, learnsLeaks, triesLocks, leakCheckOf(sample.getClass(), loader));
+                () -> instantiateOrReject(constructorCall),
+                loader.loaded,
+                learnsLeaks,
+                triesLocks,
+                leakCheckOf(sample.getClass(), loader));
         this.testStatics = testLoader == null
                 ? TestStatics.NONE
                 : TestStatics.of(
@@ -163,7 +169,8 @@ public final class UserDesign implements Design {
      * @throws DesignException as {@link #of(Class, List)} does
      */
     public static UserDesign uninspected(Class<?> type, List<?> parameters) throws DesignException {
-        return uninspected(type.getName() + DesignConstructors.format(type, parameters), classpathOf(type), loaderOf(type));
+        return uninspected(
+                type.getName() + DesignConstructors.format(type, parameters), classpathOf(type), loaderOf(type));
     }
 
     /** @param testLoader the loader in which a test has the design's classes already, or null */
@@ -176,8 +183,8 @@ public final class UserDesign implements Design {
             throws DesignException {
         String className = DesignParameters.strip(name);
         // The loader stays open: the design may load more of its classes at any step.
-        DesignLoader loader =
-                new DesignLoader(className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));
+        DesignLoader loader = new DesignLoader(
+                className, urls(classpath), testLoader != null ? testLoader : loaderOf(UserDesign.class));
         loader.lineCoverage().prepare(className, loader::ownClassFile);
         DesignOutput.intercept();
         Class<?> type;
@@ -197,7 +204,8 @@ public final class UserDesign implements Design {
         }
         try {
             requireHooks(type);
-            return new UserDesign(DesignConstructors.bind(type, name), classpath, source, loader, testLoader, learnsLeaks);
+            return new UserDesign(
+                    DesignConstructors.bind(type, name), classpath, source, loader, testLoader, learnsLeaks);
         } catch (DesignException | BadInput e) {
             throw e;
         } catch (Throwable e) {
@@ -342,7 +350,9 @@ public final class UserDesign implements Design {
         String name = constructorCall.constructor().getName() + constructorCall.text();
         try {
             HangDetector.begin();
-            return (DesignHooks) constructorCall.constructor().newInstance(constructorCall.arguments().toArray());
+            return (DesignHooks) constructorCall
+                    .constructor()
+                    .newInstance(constructorCall.arguments().toArray());
         } catch (InvocationTargetException e) {
             throw new DesignException(
                     "design " + name + ": its constructor fails, " + Thrown.describe(Thrown.caught(e)));

@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.design.guard.DesignOutput;
 import dev.pagetwin.checker.design.lines.LineHits;
 import dev.pagetwin.checker.design.trace.FieldWrites;
 import dev.pagetwin.checker.design.trace.HookRecorder;
 import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.spec.Bounds;
 import java.io.Serializable;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.DesignException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.DesignPresets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.Texts;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;

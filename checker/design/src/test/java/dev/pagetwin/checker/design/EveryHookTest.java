@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.Reference;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.inspect.Wiring;
+import dev.pagetwin.checker.model.design.Reference;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
-import dev.pagetwin.checker.design.inspect.Wiring;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;

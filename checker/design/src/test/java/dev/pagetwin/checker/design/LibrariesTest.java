@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.CompiledDesigns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.DesignHooks;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.DesignException;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.design.lines.LineHits;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

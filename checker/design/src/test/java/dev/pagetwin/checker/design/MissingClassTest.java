@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.model.design.DesignException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
+import dev.pagetwin.checker.model.design.DesignException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,5 @@
 package dev.pagetwin.checker.design;
 
-import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.DesignPresets;
-import dev.pagetwin.checker.model.design.Designs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,6 +10,9 @@ import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.TargetReplay;
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.DesignPresets;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.explore.Exploration;
 import dev.pagetwin.checker.model.explore.ExplorationResult;

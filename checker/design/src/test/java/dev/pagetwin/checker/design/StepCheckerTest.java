@@ -1,5 +1,9 @@
 package dev.pagetwin.checker.design;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.model.design.DesignException;
+import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Difference;
@@ -9,10 +13,6 @@ import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.Oracle;
 import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.StepChecker;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.pagetwin.checker.model.design.DesignException;
-import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.spec.Bounds;

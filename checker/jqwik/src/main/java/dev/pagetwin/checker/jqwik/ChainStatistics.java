@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.check.DesignCoverage;
 import dev.pagetwin.checker.model.report.Scope;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Observer;
@@ -78,6 +78,7 @@ final class ChainStatistics {
 
     /** Whether the property searches all presets. */
     private boolean isFullSearch;
+
     private boolean hasFailed;
 
     /** The word for a run in messages: "chain" or "run". */
@@ -85,6 +86,7 @@ final class ChainStatistics {
 
     /** Whether the property has asked for chains or runs. If so, it must not pass without running one. */
     private boolean expectsRuns;
+
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
 
     /** The statistics of the running property, which its hooks share. */
@@ -230,7 +232,8 @@ final class ChainStatistics {
             }
         });
         designs.forEach((name, copies) -> {
-            List<String> neverMet = stepsByDesign.getOrDefault(name, new Coverage()).conditionsNeverMet();
+            List<String> neverMet =
+                    stepsByDesign.getOrDefault(name, new Coverage()).conditionsNeverMet();
             addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
             Design design = copies.iterator().next();
             gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());

@@ -2,12 +2,12 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.shrink.FailureIdentity;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.ReferenceBug;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.report.FailureSentence;
@@ -186,8 +186,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 Compare.STATE,
                 setup.allowed(),
                 setup.reports());
-        AssertionError report =
-                minimiseAndReport(new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
+        AssertionError report = minimiseAndReport(
+                new DivergenceError(reference, bug.run().ops(), bug.run().failure(), error.actions), name, seed);
         return new AssertionError(bug.getMessage() + System.lineSeparator() + report.getMessage(), report.getCause());
     }
 

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.jqwik;
 
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.twin.LiveRun;
-import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.spec.op.Op;
 import java.nio.file.Path;
 import java.util.List;

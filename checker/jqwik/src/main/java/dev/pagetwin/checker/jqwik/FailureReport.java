@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.common.host.AtomicFile;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.model.bug.SeededBugs;
@@ -12,6 +11,7 @@ import dev.pagetwin.checker.model.report.FailureAdvice;
 import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Design;
+import dev.pagetwin.checker.model.twin.Run;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

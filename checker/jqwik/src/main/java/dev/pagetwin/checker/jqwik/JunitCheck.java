@@ -22,7 +22,6 @@ import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -140,7 +139,8 @@ public final class JunitCheck implements FailureWriter {
         if (!errors.isEmpty()) {
             throw new BadInput(errors);
         }
-        boolean isInconclusiveWithinModel = result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel());
+        boolean isInconclusiveWithinModel =
+                result.tests().stream().anyMatch(test -> test.isInconclusive() && !test.isBeyondModel());
         if (result.hasFailed() || isInconclusiveWithinModel) {
             throw errorOf(result);
         }
@@ -200,7 +200,8 @@ public final class JunitCheck implements FailureWriter {
 
     /** The first new failure that has a counterexample, or else the first new failure, or else null. */
     private @Nullable TestResult findMainFailure(RunResult result) {
-        List<TestResult> failures = result.tests().stream().filter(TestResult::isNewFailure).toList();
+        List<TestResult> failures =
+                result.tests().stream().filter(TestResult::isNewFailure).toList();
         for (TestResult failure : failures) {
             if (testsWithFiles.contains(failure.name())) {
                 return failure;
@@ -220,8 +221,7 @@ public final class JunitCheck implements FailureWriter {
     private static List<String> details(RunResult result, Predicate<TestResult> wanted) {
         List<String> lines = new ArrayList<>();
         for (TestResult test : result.tests()) {
-            if (wanted.test(test)
-                    && isWorthPrinting(test)) {
+            if (wanted.test(test) && isWorthPrinting(test)) {
                 lines.add(headline(test));
                 test.detail().lines().forEach(lines::add);
             }

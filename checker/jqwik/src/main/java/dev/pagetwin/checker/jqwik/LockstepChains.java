@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Twin;

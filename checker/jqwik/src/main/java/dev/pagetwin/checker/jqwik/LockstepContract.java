@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.design.Rehearsal;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.check.ExhaustiveCheck;
 import dev.pagetwin.checker.model.check.FileCheck;
-import dev.pagetwin.checker.design.Rehearsal;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;

@@ -3,11 +3,11 @@ package dev.pagetwin.checker.jqwik;
 import dev.pagetwin.checker.jqwik.MmArbitraries.Access;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.random.generate.Weights;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.core.TaggedSwap.Address;
@@ -26,7 +26,6 @@ import java.util.function.Supplier;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
-import net.jqwik.api.Tuple;
 import net.jqwik.api.state.Action;
 import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
@@ -117,12 +116,14 @@ final class MmActions {
     /** Takes one enabled step. Its call stays unfinished, so the next actions race with that call. */
     private Action.Dependent<Twin> singleStep() {
         return twin -> drawOrSkip(
-                arbitraries.enabledOps(twin.machine()), op -> transformer("step " + OpText.brief(op), () -> justStep(op)));
+                arbitraries.enabledOps(twin.machine()),
+                op -> transformer("step " + OpText.brief(op), () -> justStep(op)));
     }
 
     /** Takes one enabled step, and then finishes all unfinished calls. */
     private Action.Dependent<Twin> wholeCall() {
-        return twin -> drawOrSkip(arbitraries.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> wholeCallFrom(op)));
+        return twin -> drawOrSkip(
+                arbitraries.enabledOps(twin.machine()), op -> transformer(OpText.brief(op), () -> wholeCallFrom(op)));
     }
 
     /** Another CPU uses a PTE in the middle of each step of a call. */
@@ -153,15 +154,18 @@ final class MmActions {
     // ---- Longer sequences, which random single steps would seldom complete
 
     private Action.Dependent<Twin> tag() {
-        return twin -> drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+        return twin ->
+                drawOrSkip(arbitraries.tagStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
     private Action.Dependent<Twin> write() {
-        return twin -> drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
+        return twin ->
+                drawOrSkip(arbitraries.dataStores(twin.machine()), store -> afterFaults(store, /* write= */ true));
     }
 
     private Action.Dependent<Twin> read() {
-        return twin -> drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
+        return twin ->
+                drawOrSkip(arbitraries.faultingLoads(twin.machine()), load -> afterFaults(load, /* write= */ false));
     }
 
     /** Takes the page faults that an access needs, and then makes the access. */
@@ -181,7 +185,8 @@ final class MmActions {
         Arbitrary<Integer> stepCounts = Arbitraries.of(2, 3, 4, 5, 6, 7);
         return twin -> drawOrSkip(
                 foliosFor(work, twin.machine())
-                        .map(addresses -> Combinators.combine(addresses, stepCounts).as(PartialWork::new)),
+                        .map(addresses ->
+                                Combinators.combine(addresses, stepCounts).as(PartialWork::new)),
                 partial -> workAt(
                         partial.steps() + " steps to " + name,
                         partial.at(),

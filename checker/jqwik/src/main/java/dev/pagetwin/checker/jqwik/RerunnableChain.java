@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.jqwik;
 
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.guard.Watchdog;
+import dev.pagetwin.checker.model.twin.Twin;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.report.Scope;
@@ -62,9 +62,10 @@ record TestSetup(LockstepChains settings) {
             Arbitrary<Preset> machines =
                     isWide ? WideMachines.of(preset, settings.design) : MmArbitraries.variants(preset, settings.design);
             Preset machine = machines.generator(genSize).next(random).value();
-            MmArbitraries arbitraries = arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
-            MmActions actions =
-                    new MmActions(preset.withBounds(machine.bounds()), arbitraries, settings.allowed, settings.maxSteps);
+            MmArbitraries arbitraries =
+                    arbitrariesByPreset.computeIfAbsent(preset, key -> new MmArbitraries(preset, settings.allowed));
+            MmActions actions = new MmActions(
+                    preset.withBounds(machine.bounds()), arbitraries, settings.allowed, settings.maxSteps);
             return new RerunnableChain(chains(machine, isWide, actions, statistics)
                     .generator(genSize)
                     .next(random));

@@ -80,7 +80,8 @@ final class UnrunFiles {
      */
     private static List<String> findUnrunFiles(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
-        files.removeIf(file -> !hasSuffixIgnoringCase(file, LockstepContract.SUFFIXES) && !hasSuffixIgnoringCase(file, LITMUS_SUFFIXES));
+        files.removeIf(file -> !hasSuffixIgnoringCase(file, LockstepContract.SUFFIXES)
+                && !hasSuffixIgnoringCase(file, LITMUS_SUFFIXES));
         files.addAll(filesBelow(project.resolve(LockstepContract.DEFAULT_COUNTEREXAMPLES)));
         files.addAll(filesBelow(project.resolve(RunsLitmusTests.DEFAULT_DIRECTORY)));
         directories.forEach(directory -> files.addAll(filesBelow(directory.path())));

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.jqwik;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.guard.Watchdog;
+import dev.pagetwin.checker.model.twin.Twin;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Twin;
-import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.spec.op.Op;
 import java.nio.file.Path;
 import java.util.List;

@@ -48,7 +48,7 @@ public final class Answers {
     private final Function<Question, ExplorationResult> explorer;
     private final Stop stop;
     private final Map<DesignInPreset, Answer> answersByDesignAndPreset = new HashMap<>();
-    
+
     private record DesignInPreset(Design design, String preset) {}
 
     /**
@@ -188,7 +188,8 @@ public final class Answers {
 
     /** Searches a preset for any failure. Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
-        return answersByDesignAndPreset.computeIfAbsent(new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), null));
+        return answersByDesignAndPreset.computeIfAbsent(
+                new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), null));
     }
 
     /**

@@ -147,10 +147,17 @@ public final class BlockReservation {
     /** The questions. The first comes from the review of v2. */
     public static List<Question> questions() {
         return List.of(
-                new Question("Order 6, blocks of 2 pages: how many pages?", /* start= */ 0, /* size= */ 1024, /* block= */ 2, /* order= */ 6, /* first= */ 0),
+                new Question(
+                        "Order 6, blocks of 2 pages: how many pages?",
+                        /* start= */ 0,
+                        /* size= */ 1024,
+                        /* block= */ 2,
+                        /* order= */ 6,
+                        /* first= */ 0),
                 new Question("Order 7, blocks of 2 pages: are they enough?", 0, 1024, 2, 7, 0),
                 new Question("Order 6, blocks of 3 pages, at page 64: are they enough?", 0, 1024, 3, 6, 64),
-                new Question("Order 5 at page 32, the region starts at page 16: enough?", UNALIGNED_START, 1024, 1, 5, 32),
+                new Question(
+                        "Order 5 at page 32, the region starts at page 16: enough?", UNALIGNED_START, 1024, 1, 5, 32),
                 new Question("Order 9, blocks of 2 pages, at the region's end: past it?", 0, 1024, 2, 9, 512));
     }
 

@@ -43,7 +43,7 @@ final class SparkCluster implements SearchCluster {
 
     /** The shards for each local thread. With only one, threads would idle at the end of each level. */
     private static final int SHARDS_PER_THREAD = 2;
-    
+
     private final JavaSparkContext spark;
     private final SparkSearch.Safety safety;
     private final @Nullable Path directory;
@@ -66,8 +66,9 @@ final class SparkCluster implements SearchCluster {
         this.safety = new SparkSearch.Safety(
                 directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
-        int defaultShards =
-                local ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS) : PARTITIONS;
+        int defaultShards = local
+                ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS)
+                : PARTITIONS;
         // The option is 0 unless the user has given --shards.
         this.shards = options.shards() > 0 ? options.shards() : defaultShards;
         this.initialShards = options.shards() > 0 ? shards : 1;
@@ -80,7 +81,7 @@ final class SparkCluster implements SearchCluster {
     private static int roundUpToPowerOfTwo(int number) {
         return Integer.highestOneBit(2 * number - 1);
     }
-    
+
     @Override
     public String words() {
         return "spark " + spark.version() + " at " + spark.master() + ", " + (initialShards < shards ? "up to " : "")

@@ -88,7 +88,8 @@ public final class SparkEngine implements ClusterProvider {
             if (!isLocal(master)) {
                 checkExecutors(spark, master);
             }
-            SparkCluster cluster = new SparkCluster(spark, options, isLocal(master), createCheckpointDirectory(spark, options));
+            SparkCluster cluster =
+                    new SparkCluster(spark, options, isLocal(master), createCheckpointDirectory(spark, options));
             opened = true;
             return cluster;
         } finally {
@@ -149,7 +150,8 @@ public final class SparkEngine implements ClusterProvider {
         }
         try (Socket socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(String.valueOf(address.group(1)), Integer.parseInt(String.valueOf(address.group(2)))),
+                    new InetSocketAddress(
+                            String.valueOf(address.group(1)), Integer.parseInt(String.valueOf(address.group(2)))),
                     CONNECT_TIMEOUT_MILLIS);
         } catch (IOException | IllegalArgumentException e) {
             throw new ClusterException("--master " + master + ": no master answers (" + firstLine(e) + ")");
@@ -189,7 +191,8 @@ public final class SparkEngine implements ClusterProvider {
     }
 
     /** Creates a private subdirectory of the checkpoint directory; returns null if there is none. */
-    private static @Nullable Path createCheckpointDirectory(JavaSparkContext spark, ClusterOptions options) throws ClusterException {
+    private static @Nullable Path createCheckpointDirectory(JavaSparkContext spark, ClusterOptions options)
+            throws ClusterException {
         String wanted = options.checkpoint();
         if (wanted == null) {
             return null;

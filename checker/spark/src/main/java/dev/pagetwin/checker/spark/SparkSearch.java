@@ -151,14 +151,15 @@ final class SparkSearch {
                 Math.max(safety.checkpointInterval().toNanos(), CHECKPOINT_INTERVAL_FACTOR * checkpointDurationNanos);
         return nowNanos - lastCheckpointNanos >= intervalNanos;
     }
-    
+
     /** Fetches the parent link of the state at a position of a level. */
     private Origins.Origin origin(int level, long position) {
         int slices = linksByLevel.get(level).getNumPartitions();
         int partitions = order.partitions();
         int[] owningSlice = {Slice.holding(position, slices, partitions)};
         // Look the link up on the executor, so that only this one travels to the driver: as its parent and its ordinal.
-        long[] found = linksByLevel.get(level)
+        long[] found = linksByLevel
+                .get(level)
                 .map(slice -> {
                     Origins.Origin origin = Slice.origin(slice, position, slices, partitions);
                     return new long[] {origin.parent(), origin.ordinal()};

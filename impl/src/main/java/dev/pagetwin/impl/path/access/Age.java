@@ -1,13 +1,13 @@
 package dev.pagetwin.impl.path.access;
 
-import dev.pagetwin.impl.path.large.Batch;
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.OtherCpu;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.large.Batch;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.id.Rejection;

@@ -1,12 +1,12 @@
 package dev.pagetwin.impl.path.fork;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
@@ -49,7 +49,8 @@ public class Cow extends KernelPath {
      */
     protected boolean reusable(@PfnNo int pfn) {
         int swapCacheRefs = k.frames.inSwapCache(pfn) ? 1 : 0;
-        boolean hasNoOtherReference = k.frames.order(pfn) == 0 && !k.frames.ksm(pfn) && k.frames.refcount(pfn) == 1 + swapCacheRefs;
+        boolean hasNoOtherReference =
+                k.frames.order(pfn) == 0 && !k.frames.ksm(pfn) && k.frames.refcount(pfn) == 1 + swapCacheRefs;
         return hasNoOtherReference && (swapCacheRefs == 0 || k.release.canFreeSwap(pfn));
     }
 

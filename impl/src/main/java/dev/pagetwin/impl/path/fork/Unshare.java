@@ -1,7 +1,7 @@
 package dev.pagetwin.impl.path.fork;
 
-import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.VpnNo;

@@ -1,16 +1,16 @@
 package dev.pagetwin.impl.path.large;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.fork.Fork;
-import dev.pagetwin.impl.path.shared.KernelPath;
-import dev.pagetwin.impl.path.swap.LazyFree;
-import dev.pagetwin.impl.path.vma.Mprotect;
-import dev.pagetwin.impl.path.vma.Mremap;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.fork.Fork;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.path.swap.LazyFree;
+import dev.pagetwin.impl.path.vma.Mprotect;
+import dev.pagetwin.impl.path.vma.Mremap;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;

@@ -1,13 +1,13 @@
 package dev.pagetwin.impl.path.large;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
-import dev.pagetwin.impl.path.swap.SwapIn;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.path.swap.SwapIn;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;

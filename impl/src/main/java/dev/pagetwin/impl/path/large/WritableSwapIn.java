@@ -1,10 +1,10 @@
 package dev.pagetwin.impl.path.large;
 
+import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.path.swap.SwapIn;
 import dev.pagetwin.impl.path.swap.SwapInFree;
-import dev.pagetwin.impl.mm.CallKind;
 
 /** The end of {@code do_swap_page} when it maps an exclusive page writable. */
 public class WritableSwapIn extends KernelPath {
@@ -29,6 +29,8 @@ public class WritableSwapIn extends KernelPath {
             return largeSwapIn.finishFault(mm, /* writable= */ true);
         }
         boolean slotFreed = k.guards.inCall(mm, CallKind.INSTALLING) == null;
-        return slotFreed ? swapInFree.finishFault(mm, /* writable= */ true) : swapIn.finishFault(mm, /* writable= */ true);
+        return slotFreed
+                ? swapInFree.finishFault(mm, /* writable= */ true)
+                : swapIn.finishFault(mm, /* writable= */ true);
     }
 }

@@ -1,12 +1,12 @@
 package dev.pagetwin.impl.path.migrate;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.FailNth;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
@@ -348,8 +348,7 @@ public class Migrate extends KernelPath {
     }
 
     /** Checks the preconditions of {@link #remap}. */
-    public @Nullable
-    Rejection canBeginRemap(int mm, @VpnNo int va) {
+    public @Nullable Rejection canBeginRemap(int mm, @VpnNo int va) {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }

@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path.shared;
 
-import java.util.function.Function;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -13,6 +12,7 @@ import dev.pagetwin.impl.mm.PageTables;
 import dev.pagetwin.impl.page.Frames;
 import dev.pagetwin.impl.page.PageCache;
 import dev.pagetwin.impl.swap.SwapMap;
+import java.util.function.Function;
 
 /**
  * The state of one kernel, its arch hooks, and the helpers that all code paths share. Each {@link KernelPath} refers to
@@ -78,7 +78,13 @@ public final class Core {
      * @param newPmdMappings creates {@link #pmd}, whose class is in a later chapter
      */
     @SuppressWarnings({"nullness:argument", "nullness:assignment"}) // the helpers only store the reference
-    public Core(Geometry geometry, Tuning tuning, ArchHooks arch, Paths paths, Function<Core, Zapper> newZapper, Function<Core, PmdMappings> newPmdMappings) {
+    public Core(
+            Geometry geometry,
+            Tuning tuning,
+            ArchHooks arch,
+            Paths paths,
+            Function<Core, Zapper> newZapper,
+            Function<Core, PmdMappings> newPmdMappings) {
         this.geometry = geometry;
         this.tuning = tuning;
         this.arch = arch;

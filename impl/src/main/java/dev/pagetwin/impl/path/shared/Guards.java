@@ -223,8 +223,9 @@ public final class Guards {
      * priority.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
-        boolean swapIsOn =
-                slot == Ids.NO_SLOT ? k.swap.anyDeviceIs(SwapDeviceState.ON) : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
+        boolean swapIsOn = slot == Ids.NO_SLOT
+                ? k.swap.anyDeviceIs(SwapDeviceState.ON)
+                : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
         if (!swapIsOn) {
             return Rejection.SWAP_NOT_ON;
         }

@@ -1,12 +1,12 @@
 package dev.pagetwin.impl.path.shmem;
 
+import dev.pagetwin.impl.Ids;
+import dev.pagetwin.impl.ResultCode;
+import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.path.swap.Reclaim;
-import dev.pagetwin.impl.Ids;
-import dev.pagetwin.impl.ResultCode;
-import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;

@@ -1,10 +1,10 @@
 package dev.pagetwin.impl.path.swap;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
@@ -159,8 +159,7 @@ public class LazyFree extends KernelPath {
     }
 
     /** Checks the preconditions for discarding a lazyfree mapping. */
-    public @Nullable
-    Rejection canDiscard(int mm, @VpnNo int va) {
+    public @Nullable Rejection canDiscard(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canUnmapPteOrPmd(mm, va);
         if (rejection != null) {
             return rejection;

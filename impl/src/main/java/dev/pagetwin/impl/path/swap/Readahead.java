@@ -1,8 +1,8 @@
 package dev.pagetwin.impl.path.swap;
 
+import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.KernelPath;
-import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.id.SlotNo;

@@ -1,11 +1,11 @@
 package dev.pagetwin.impl.path.swap;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.FailNth;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.FailNth;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.PfnNo;
@@ -162,7 +162,8 @@ public class Reclaim extends KernelPath {
     }
 
     /** Calls {@code arch_unmap_one}, with the given allocation failures. Returns false if saving the tags failed. */
-    protected boolean save(int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
+    protected boolean save(
+            int mm, @VpnNo int va, long pte, @PfnNo int pfn, @SlotNo int slot, FailNth failingAllocations) {
         k.tagAccess.beginAllocations(failingAllocations);
         boolean saved = k.arch.unmapOne(mm, va, pte, pfn, slot);
         k.tagAccess.endAllocations();

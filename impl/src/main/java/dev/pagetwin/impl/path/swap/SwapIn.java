@@ -1,12 +1,12 @@
 package dev.pagetwin.impl.path.swap;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;
@@ -100,8 +100,7 @@ public class SwapIn extends KernelPath {
     }
 
     /** Requires a swap-in fault in progress that has no page yet. */
-    public @Nullable
-    Rejection needsPage(int mm) {
+    public @Nullable Rejection needsPage(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         return rejection == null && k.calls.page(mm) != Ids.NO_PFN ? Rejection.CACHED : rejection;
     }
@@ -130,8 +129,7 @@ public class SwapIn extends KernelPath {
     // ---- map
 
     /** Requires a swap-in fault in a private VMA that holds an unlocked page. */
-    public @Nullable
-    Rejection canMap(int mm) {
+    public @Nullable Rejection canMap(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.SWAPPING_IN);
         if (rejection != null) {
             return rejection;

@@ -1,15 +1,15 @@
 package dev.pagetwin.impl.path.tagstorage;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
-import dev.pagetwin.impl.path.migrate.Migrate;
-import dev.pagetwin.impl.path.vma.Mprotect;
-import dev.pagetwin.impl.path.fork.Pin;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.Calls;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.fork.Pin;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
+import dev.pagetwin.impl.path.vma.Mprotect;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Rejection;

@@ -1,12 +1,12 @@
 package dev.pagetwin.impl.path.vma;
 
-import dev.pagetwin.impl.path.shared.Core;
-import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.CallKind;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.shared.Core;
+import dev.pagetwin.impl.path.shared.KernelPath;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;
@@ -148,8 +148,7 @@ public class Mprotect extends KernelPath {
     // ---- PTE update
 
     /** Checks the preconditions for changing the next PTE or PMD. */
-    public @Nullable
-    Rejection canChangePte(int mm) {
+    public @Nullable Rejection canChangePte(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
         if (rejection != null || k.calls.clearing(mm)) {
             return rejection;

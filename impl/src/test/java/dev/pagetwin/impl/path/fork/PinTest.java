@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path.fork;
 
-import dev.pagetwin.impl.path.shared.FailNth;
 import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,6 +10,7 @@ import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.PageFlag;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;

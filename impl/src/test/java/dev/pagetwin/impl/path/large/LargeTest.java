@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path.large;
 
-import dev.pagetwin.impl.path.shared.FailNth;
 import static dev.pagetwin.impl.InWords.assertInState;
 import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,6 +11,7 @@ import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.Tuning;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;

@@ -1,6 +1,5 @@
 package dev.pagetwin.impl.path.shmem;
 
-import dev.pagetwin.impl.path.shared.FailNth;
 import static dev.pagetwin.impl.InWords.assertThatResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import dev.pagetwin.impl.arch.adi.Adi;
 import dev.pagetwin.impl.arch.adi.AdiRepaired;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Prot;

@@ -17,6 +17,7 @@ final class BenchmarkProcess {
     /** The number of 16-byte granules in a page of 4 KiB. Each has its own tag. */
     static final List<String> PATHS =
             List.of("populate", "fork", "exit", "munmap", "mprotect", "mremap", "swap-out", "swap-in", "swapoff");
+
     static final int GRANULES = 256;
 
     private static final int PARENT = 0;
@@ -30,6 +31,7 @@ final class BenchmarkProcess {
 
     /** The value that is stored in every page. */
     private static final int PAGE_DATA = 3;
+
     private static final int GRANULES_PER_TAG_RUN = 8;
 
     private final Side side;

@@ -83,8 +83,8 @@ public final class Growth {
             found.run(path);
             for (int i = 0; i < expected.addressCount(); i++) {
                 if (!found.describeAddress(i).equals(expected.describeAddress(i))) {
-                    throw new IllegalStateException(
-                            path + " at " + i + ": found " + found.describeAddress(i) + ", expected " + expected.describeAddress(i));
+                    throw new IllegalStateException(path + " at " + i + ": found " + found.describeAddress(i)
+                            + ", expected " + expected.describeAddress(i));
                 }
             }
         }

@@ -117,6 +117,7 @@ final class PlainKernel implements Side {
     private final Map<Integer, Slot> slots = new HashMap<>();
     /** The tags of swapped-out pages, by slot. Each byte holds two tags, with the even granule in the low four bits. */
     private final Map<Integer, byte[]> savedTags = new HashMap<>();
+
     private boolean inSwapoff;
 
     PlainKernel() {
@@ -339,8 +340,8 @@ final class PlainKernel implements Side {
         Map<Integer, Entry> table = lookUp(pageTables, mm);
         for (int i = va; i < va + len; i++) {
             Vma oldVma = vmaAt(mm, i);
-            Vma vma =
-                    new Vma(/* readable= */ true, /* writable= */ false, oldVma.mte() || mte, oldVma.locked(), oldVma.offset());
+            Vma vma = new Vma(
+                    /* readable= */ true, /* writable= */ false, oldVma.mte() || mte, oldVma.locked(), oldVma.offset());
             lookUp(vmas, mm).put(i, vma);
             Entry entry = table.get(i);
             if (entry instanceof Present present) {

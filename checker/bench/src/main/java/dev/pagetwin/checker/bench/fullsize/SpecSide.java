@@ -47,7 +47,15 @@ final class SpecSide implements Side {
     private Machine machine;
 
     SpecSide(int pages) {
-        machine = Machine.boot(new Bounds(PROCESSES, /* vas= */ 2 * pages, pages, /* slots= */ pages, BenchmarkProcess.GRANULES, TAGS, DATA_VALUES, PROFILE));
+        machine = Machine.boot(new Bounds(
+                PROCESSES,
+                /* vas= */ 2 * pages,
+                pages,
+                /* slots= */ pages,
+                BenchmarkProcess.GRANULES,
+                TAGS,
+                DATA_VALUES,
+                PROFILE));
     }
 
     private void step(Op op) {

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.bench.mutation;
 
-import dev.pagetwin.checker.common.result.ExitCode;
 import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.ExitCode;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;

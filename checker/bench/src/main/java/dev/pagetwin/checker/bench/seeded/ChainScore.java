@@ -70,7 +70,9 @@ public final class ChainScore {
                 if (hasFailed) {
                     shrunkLengths.add(shrunkActions.size());
                 }
-                String result = hasFailed ? tries + "\t" + shrunkActions.size() + "\t" + String.join("; ", shrunkActions) : "-\t-\t-";
+                String result = hasFailed
+                        ? tries + "\t" + shrunkActions.size() + "\t" + String.join("; ", shrunkActions)
+                        : "-\t-\t-";
                 System.out.println(testedBug.id() + "\t" + testedSeed + "\t" + result);
             }
         }
@@ -78,8 +80,8 @@ public final class ChainScore {
         System.err.println("found " + shrunkLengths.size() + " of " + bugs.size() * seeds.size()
                 + (shrunkLengths.isEmpty()
                         ? ""
-                        : ", shrunk to a median of " + shrunkLengths.get(shrunkLengths.size() / 2) + " actions, and at most "
-                                + Collections.max(shrunkLengths)));
+                        : ", shrunk to a median of " + shrunkLengths.get(shrunkLengths.size() / 2)
+                                + " actions, and at most " + Collections.max(shrunkLengths)));
         System.exit(shrunkLengths.isEmpty() ? 1 : 0);
     }
 
@@ -123,7 +125,8 @@ public final class ChainScore {
                         listener);
         System.setOut(realOut);
         listener.getSummary().getFailures().forEach(failure -> {
-            throw new IllegalStateException(testedBug.id() + " has failed without a divergence", failure.getException());
+            throw new IllegalStateException(
+                    testedBug.id() + " has failed without a divergence", failure.getException());
         });
     }
 
@@ -160,7 +163,9 @@ public final class ChainScore {
                         .or(result::originalSample)
                         .orElseThrow();
                 ActionChain<?> chain = (ActionChain<?>) sample.parameters().get(0);
-                boolean hasDiverged = chain.finalState().filter(twin -> ((Twin) twin).divergence() != null).isPresent();
+                boolean hasDiverged = chain.finalState()
+                        .filter(twin -> ((Twin) twin).divergence() != null)
+                        .isPresent();
                 if (!hasDiverged) {
                     // Some other error, which runProperty will report.
                     return result;

@@ -64,7 +64,8 @@ public final class Interrupt implements Stop {
                         default -> "stops"; // toString()
                     });
             for (String name : SIGNALS) {
-                signalClass.getMethod("handle", signalClass, handlerClass)
+                signalClass
+                        .getMethod("handle", signalClass, handlerClass)
                         .invoke(null, signalClass.getConstructor(String.class).newInstance(name), ownHandler);
             }
         } catch (ReflectiveOperationException e) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.cli.options;
 
-import java.util.concurrent.TimeUnit;
 import dev.pagetwin.checker.common.result.Progress;
 import java.io.PrintWriter;
+import java.util.concurrent.TimeUnit;
 import me.tongfei.progressbar.ConsoleProgressBarConsumer;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;

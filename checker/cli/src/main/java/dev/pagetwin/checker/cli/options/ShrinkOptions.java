@@ -72,7 +72,9 @@ public final class ShrinkOptions {
         Path directory = out == null ? input.resolveSibling("") : out;
         return reports.run(
                 command,
-                Budget.DEFAULT, /* seed= */ 0, /* threads= */ null,
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                /* threads= */ null,
                 directory,
                 context -> target.apply(context).shrink(input, context));
     }

@@ -86,8 +86,9 @@ final class ChosenRun {
     private void chooseStep(String line, Surroundings near) {
         // Drop the step number, if there is one.
         String step = line.replaceFirst("^\\d+ ", "");
-        List<String> arguments =
-                Ops.kindOf(parseStep(step)).args().stream().map(OpKind.Arg::name).toList();
+        List<String> arguments = Ops.kindOf(parseStep(step)).args().stream()
+                .map(OpKind.Arg::name)
+                .toList();
         Op op = parseStep(near.complete(step, arguments, "mm", "va"));
         Rejection reason = op.guard(run.machine());
         if (reason != null) {

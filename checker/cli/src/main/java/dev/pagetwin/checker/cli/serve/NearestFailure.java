@@ -64,6 +64,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
     private static final class Search {
         /** The races are tried after the sequences of this many moves. */
         private static final int RACE_DEPTH = 2;
+
         private final Moves moves;
         private final Surroundings near;
         private final long maxRuns;
@@ -72,6 +73,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         private final Set<Machine> seenStates = new HashSet<>();
         /** The shortest failing run so far. */
         private @Nullable ChosenRun failed;
+
         private long runs;
 
         /** Describes the stages that are complete, as the end of the sentence "No failure ...". */
@@ -103,7 +105,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                         }
                     }
                 }
-                reportSearched("within " + Phrases.count(depth, moves.noun()) + (depth > RACE_DEPTH ? ", nor in a race of two" : ""));
+                reportSearched("within " + Phrases.count(depth, moves.noun())
+                        + (depth > RACE_DEPTH ? ", nor in a race of two" : ""));
                 if (depth == RACE_DEPTH) {
                     suspendedRuns.forEach(suspended -> expand(suspended, new ArrayList<>()));
                     reportSearched("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");

@@ -50,8 +50,17 @@ public record Opening(
     private static final int MOST_ENTRIES = 150_000;
 
     /** Small enough to read, with room for three processes, a shmem file and folios of four pages. */
-    private static final Bounds EMPTY_MACHINE =
-            new Bounds(/* mms= */ 3, /* vas= */ 12, /* pages= */ 24, /* slots= */ 8, /* granules= */ 2, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT).withOrder(2).withOffsets(2);
+    private static final Bounds EMPTY_MACHINE = new Bounds(
+                    /* mms= */ 3,
+                    /* vas= */ 12,
+                    /* pages= */ 24,
+                    /* slots= */ 8,
+                    /* granules= */ 2,
+                    /* tags= */ 16,
+                    /* data= */ 16,
+                    Profile.DEFAULT)
+            .withOrder(2)
+            .withOffsets(2);
 
     /** The size of the empty machine's contpte blocks, in PTEs, if the design supports them. */
     private static final int CONTPTE_BLOCK = 4;
@@ -110,7 +119,13 @@ public record Opening(
     private static Bounds emptyMachine(Design design) {
         Bounds plain = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
-            return plain.withRegions(List.of(new Region(/* memStart= */ 4, /* memPages= */ 16, /* tagStart= */ 0, /* tagPages= */ 4, /* blockPages= */ 1, /* ratio= */ 4)));
+            return plain.withRegions(List.of(new Region(
+                    /* memStart= */ 4,
+                    /* memPages= */ 16,
+                    /* tagStart= */ 0,
+                    /* tagPages= */ 4,
+                    /* blockPages= */ 1,
+                    /* ratio= */ 4)));
         }
         Bounds withContpte = plain.withCont(CONTPTE_BLOCK);
         return design.skipReason(withContpte) == null ? withContpte : plain;

@@ -57,9 +57,11 @@ public final class StepServer implements AutoCloseable {
 
     /** What the command line has opened: the design, the size of the machine, and any first steps. */
     private final Opening opening;
+
     private final HttpServer server;
     /** The start of every valid path: the token between two slashes. */
     private final String tokenPath;
+
     private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     /** Allows only one search at a time. */
     private final Semaphore searchPermit = new Semaphore(1);

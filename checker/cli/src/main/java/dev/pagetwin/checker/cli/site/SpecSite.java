@@ -61,6 +61,7 @@ public final class SpecSite {
     private final Map<OpKind, RuleView> rules = new HashMap<>();
     /** The classes whose source pages have been added. */
     private final Set<String> sourceFiles = new HashSet<>();
+
     private final Progress progress;
 
     /** A diagram, with the lines of its introduction and of its source in the Mermaid language. */
@@ -199,7 +200,9 @@ public final class SpecSite {
                 diagram,
                 diagram.introduction().lines().toList(),
                 charts.mermaid(diagram).lines().toList(),
-                charts.traces().arrows(diagram).stream().map(this::addArrowTraces).toList());
+                charts.traces().arrows(diagram).stream()
+                        .map(this::addArrowTraces)
+                        .toList());
         for (ArrowView arrowView : view.arrows()) {
             addPage(
                     "arrows/" + arrowView.arrow().id() + ".html",
@@ -248,9 +251,9 @@ public final class SpecSite {
             Projection before = Projection.of(run.recording(), step - 1);
             Projection after = Projection.of(run.recording(), step);
             String arrows = before.arrowsTo(after).stream()
-                            .filter(arrow -> arrow.diagram() == diagram)
-                            .map(Arrow::label)
-                            .collect(Collectors.joining("; "));
+                    .filter(arrow -> arrow.diagram() == diagram)
+                    .map(Arrow::label)
+                    .collect(Collectors.joining("; "));
             if (!arrows.isEmpty()) {
                 remarks.put(step, diagram.title() + ": " + arrows);
             }

@@ -71,12 +71,18 @@ public final class Subprocess {
                     .findFirst()
                     .map(Result::tidy)
                     .orElse(lines.isEmpty() ? "exit code " + code : lines.get(lines.size() - 1));
-                    }
+        }
 
-                    /** Removes the prefix and the closing remark of an apt error, a final full stop, and repeated spaces. */
-                    private static String tidy(String errorLine) {
-                        return errorLine.replaceFirst("^E: ", "").replaceFirst("\\.( Updates for .*)?$", "").replaceAll("\\s+", " ");
-                    }
+        /**
+         * Removes the prefix and the closing remark of an apt error, a final full stop, and repeated
+         * spaces.
+         */
+        private static String tidy(String errorLine) {
+            return errorLine
+                    .replaceFirst("^E: ", "")
+                    .replaceFirst("\\.( Updates for .*)?$", "")
+                    .replaceAll("\\s+", " ");
+        }
     }
 
     /**

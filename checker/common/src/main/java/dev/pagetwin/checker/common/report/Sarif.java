@@ -78,9 +78,7 @@ public final class Sarif {
 
     /** Renders the report. Code hosts replace an earlier report of the same {@code command}. */
     public static Record of(String command, List<TestResult> tests) {
-        List<TestResult> findings = tests.stream()
-                .filter(Sarif::isFinding)
-                .toList();
+        List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
         Map<String, String> rules = rules();
         // A rule that is not a standard one gets its id as its description.
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.common.report;
 
 import dev.pagetwin.checker.common.text.Wrap;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
@@ -133,10 +132,13 @@ public final class Table {
         for (int lineNumber = 0; lineNumber < height; lineNumber++) {
             StringBuilder line = new StringBuilder();
             for (int i = 0; i < widths.length; i++) {
-                String part = lineNumber < linesByColumn.get(i).size() ? linesByColumn.get(i).get(lineNumber) : "";
+                String part = lineNumber < linesByColumn.get(i).size()
+                        ? linesByColumn.get(i).get(lineNumber)
+                        : "";
                 String padding = " ".repeat(widths[i] - part.length());
                 boolean isRightAligned = headings.get(i).startsWith(">");
-                line.append(i == 0 || widths[i] == 0 ? "" : GAP).append(isRightAligned ? padding + part : part + padding);
+                line.append(i == 0 || widths[i] == 0 ? "" : GAP)
+                        .append(isRightAligned ? padding + part : part + padding);
             }
             lines.add(line.toString().stripTrailing());
         }

@@ -23,6 +23,7 @@ import org.objectweb.asm.Type;
 final class CountingMethod extends MethodVisitor {
     /** The labels before the current instruction. A jump to one of them goes backward. */
     private final Set<Label> visitedLabels = new HashSet<>();
+
     private final Set<Label> catchBlocks = new HashSet<>();
     private boolean atCatchBlock;
 

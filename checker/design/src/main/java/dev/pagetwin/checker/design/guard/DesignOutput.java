@@ -22,6 +22,7 @@ public final class DesignOutput {
 
     /** Collects the design's output while this thread is in {@link #show}; null otherwise. */
     private static final ThreadLocal<@Nullable ByteArrayOutputStream> RECORDING = new ThreadLocal<>();
+
     private static volatile boolean anyDesignPrints;
 
     private DesignOutput() {}

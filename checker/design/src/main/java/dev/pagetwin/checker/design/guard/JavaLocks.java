@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.design.guard;
 
-import dev.pagetwin.checker.model.guard.StepGuard;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.guard.LockRules.Taken;
+import dev.pagetwin.checker.model.guard.StepGuard;
+import dev.pagetwin.checker.model.guard.Thrown;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import java.util.function.LongSupplier;

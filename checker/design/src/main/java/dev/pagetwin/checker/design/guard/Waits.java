@@ -60,14 +60,16 @@ final class Waits {
                     (semaphore, call) -> semaphore.availablePermits() >= call.count()),
             new CallGuard(AbstractQueuedSynchronizer.class, "acquire(Shared)?(Interruptibly)?", Waits::acquire),
             blocksUnless(CountDownLatch.class, "await", (latch, call) -> latch.getCount() == 0),
-            blocksUnless(CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
+            blocksUnless(
+                    CyclicBarrier.class, "await", (barrier, call) -> barrier.getParties() == 1 || barrier.isBroken()),
             blocksUnless(Phaser.class, "arriveAndAwaitAdvance", (phaser, call) -> phaser.getUnarrivedParties() <= 1),
             blocksUnless(
                     Phaser.class,
                     "awaitAdvance.*",
                     (phaser, call) -> phaser.isTerminated() || phaser.getPhase() != call.count()),
             blocksUnless(BlockingQueue.class, "take.*|poll\\w*\\(J.*", (queue, call) -> !queue.isEmpty()),
-            blocksUnless(BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
+            blocksUnless(
+                    BlockingQueue.class, "put.*|offer.*TimeUnit.*", (queue, call) -> queue.remainingCapacity() > 0),
             blocksUnless(Future.class, "get|join|quietlyJoin", (future, call) -> future.isDone()),
             blocksUnless(ExecutorService.class, "awaitTermination", (executor, call) -> executor.isTerminated()),
             new CallGuard(TransferQueue.class, "transfer|tryTransfer.*TimeUnit.*", Waits::block),

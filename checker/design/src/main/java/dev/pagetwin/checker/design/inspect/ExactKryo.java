@@ -315,8 +315,9 @@ final class ExactKryo extends Kryo {
     }
 
     private Map<Object, Object> readMap(Input in, Class<Map<Object, Object>> type) {
-        Map<Object, Object> map =
-                type.equals(LinkedHashMap.class) ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean()) : newInstance(type);
+        Map<Object, Object> map = type.equals(LinkedHashMap.class)
+                ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean())
+                : newInstance(type);
         reference(map);
         for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
             map.put(readClassAndObject(in), readClassAndObject(in));

@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
-
+import dev.pagetwin.checker.design.inspect.SwapWorkload.ReleasePath;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.TagKind;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.ReleasePath;
 import dev.pagetwin.impl.arch.ArchHooks;
 import java.util.HashSet;
 import java.util.List;

@@ -2,12 +2,12 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.design.lines.LeakCheckCode;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.model.guard.LockOrderWords;
-import dev.pagetwin.checker.model.twin.OwnProperties;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.twin.OwnProperties;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.ArchHooks;
@@ -54,15 +54,18 @@ public final class Inspector {
 
     /** Creates a new instance of the design. */
     private final Supplier<DesignHooks> designs;
+
     private final StaticState statics;
 
     /** The user's classes that were loaded by the end of the analysis, sorted by name. */
     private final List<Class<?>> classes;
+
     private final PropertyMethods always;
     private final PropertyMethods sometimes;
 
     /** Null if the design has no hooks for saving tags, or was loaded without running the workloads. */
     private final @Nullable LeakRule leaks;
+
     private final Class<?> type;
 
     private final OwnLeakCheck ownLeakCheck;
@@ -275,6 +278,7 @@ public final class Inspector {
 
         /** The objects that have state: the design, and the reference's tag hooks if the design has none of its own. */
         private final List<DesignHooks> parts;
+
         private final DesignLocks locks;
         private @MonotonicNonNull FieldCopier copier;
 

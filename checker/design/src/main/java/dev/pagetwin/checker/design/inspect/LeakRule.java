@@ -1,9 +1,7 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Census;
 import dev.pagetwin.checker.design.inspect.LeakTrial.Use;
-import dev.pagetwin.checker.design.inspect.SwapWorkload.Round;
+import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
 import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.Geometry;
@@ -19,7 +17,6 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,8 +27,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Finds saved tags that a user's design has leaked, by counting the Java objects in its fields.
@@ -55,8 +50,8 @@ final class LeakRule {
             Comparator.comparing(Field::getName).thenComparing(Field::toString);
 
     /** The types of fields that cannot hold saved tags as objects: plain values, and the kernel's services. */
-    private static final Set<Class<?>> NON_CONTAINERS = Set.of(
-            BitSet.class, String.class, ArchEnv.class, PageTableEnv.class, TagStorageEnv.class, Geometry.class);
+    private static final Set<Class<?>> NON_CONTAINERS =
+            Set.of(BitSet.class, String.class, ArchEnv.class, PageTableEnv.class, TagStorageEnv.class, Geometry.class);
 
     /** The number of swap slots of a trial's machine, for messages. */
     private static final int SLOTS = 2 * SwapWorkload.PAGES;
@@ -203,7 +198,8 @@ final class LeakRule {
             // If the number that is left varies, frees are deferred. The trials then show that there is a bound, but
             // not what the bound is on every path.
             boolean defersFrees = freeing.stream()
-                    .anyMatch(trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
+                    .anyMatch(
+                            trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
             if (trialsByUse.containsKey(Use.REUSED) || defersFrees) {
                 unjudged.add(place.field());
                 return;
@@ -214,18 +210,22 @@ final class LeakRule {
             }
         }
 
-        List<LeakTrial> trials = trialsByUse.values().stream().flatMap(List::stream).toList();
+        List<LeakTrial> trials =
+                trialsByUse.values().stream().flatMap(List::stream).toList();
         int atBoot = trials.get(0).boot().at(place);
         int allowed;
         if (leaks) {
             // The leak may leave a few objects even in trials that free. A real pool would be there in all of them.
             allowed = freeing.stream()
-                    .mapToInt(trial -> Math.max(atBoot, trial.oldSlots().released().at(place)))
+                    .mapToInt(trial ->
+                            Math.max(atBoot, trial.oldSlots().released().at(place)))
                     .min()
                     .orElse(atBoot);
             leaking.add(place.field());
         } else {
-            allowed = trials.stream().flatMapToInt(trial -> trial.leftAfterEachRound(place)).reduce(atBoot, Math::max);
+            allowed = trials.stream()
+                    .flatMapToInt(trial -> trial.leftAfterEachRound(place))
+                    .reduce(atBoot, Math::max);
         }
         boolean whileResident = freeing.stream().anyMatch(trial -> trial.keepsObjectWhileResident(place));
         boolean leaksWhenBusy = trials.stream().anyMatch(LeakTrial::hasBusyLocks);
@@ -254,7 +254,8 @@ final class LeakRule {
             Map<Place, Integer> objects = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
-                if (limit.applies(anyResident, hasBeenBusy) && objects.getOrDefault(place, 0) > pools * limit.objects()) {
+                if (limit.applies(anyResident, hasBeenBusy)
+                        && objects.getOrDefault(place, 0) > pools * limit.objects()) {
                     exceeded.add(place);
                 }
             });

@@ -2,36 +2,18 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.design.inspect.ObjectGraph.Place;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Census;
-
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Round;
 import dev.pagetwin.checker.design.inspect.SwapWorkload.Variant;
-import dev.pagetwin.checker.model.guard.Thrown;
-import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.arch.ArchEnv;
 import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.arch.PageTableEnv;
-import dev.pagetwin.impl.arch.TagStorageEnv;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
-import java.util.BitSet;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * One run of a {@link SwapWorkload} on a new instance of a design, with the object counts that it has produced.

@@ -159,7 +159,9 @@ final class ObjectGraph {
                 if (holdsNothing(object)) {
                     return;
                 }
-                boolean isNew = seenElements.computeIfAbsent(place, key -> identitySet()).add(object);
+                boolean isNew = seenElements
+                        .computeIfAbsent(place, key -> identitySet())
+                        .add(object);
                 if (!isNew) {
                     return;
                 }
@@ -284,8 +286,7 @@ final class ObjectGraph {
      */
     static long hash(@Nullable Object start, @Nullable Object design) {
         long[] hash = {0};
-        walkFrom(
-                start, design, (path, object) -> {
+        walkFrom(start, design, (path, object) -> {
             hash[0] = hash[0] * HASH_MULTIPLIER + path.hashCode() + shallowHash(object);
         });
         return hash[0];

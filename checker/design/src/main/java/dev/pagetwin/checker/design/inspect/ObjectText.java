@@ -2,8 +2,8 @@ package dev.pagetwin.checker.design.inspect;
 
 import dev.pagetwin.checker.common.report.Text;
 import dev.pagetwin.checker.common.text.Phrases;
-import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.twin.text.RunLengths;
 import java.lang.reflect.Array;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -26,6 +26,7 @@ public final class ObjectText {
 
     /** How many fields or list elements of an object are shown. */
     private static final int PARTS_SHOWN = 4;
+
     private static final int MAX_LENGTH = 60;
     private static final List<String> HEX_BYTES = IntStream.range(0, 256)
             .mapToObj(i -> HexFormat.of().toHexDigits((byte) i))

@@ -1,34 +1,10 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.model.guard.BusyLock;
-import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.design.guard.JavaLocks;
-import dev.pagetwin.checker.model.guard.StepListener;
-import dev.pagetwin.impl.Geometry;
-import dev.pagetwin.impl.Kernel;
-import dev.pagetwin.impl.ResultCode;
-import dev.pagetwin.impl.Tuning;
-import dev.pagetwin.impl.arch.ArchHooks;
-import dev.pagetwin.impl.path.shared.FailNth;
-import dev.pagetwin.spec.id.Prot;
-import dev.pagetwin.spec.id.TagSpan;
-import dev.pagetwin.spec.op.compound.LockRace;
 import java.io.ByteArrayOutputStream;
 import java.lang.reflect.Array;
-import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * A summary of the values that a design holds at one {@linkplain ObjectGraph.Place place}. Two workloads compare these

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.design.inspect;
 
+import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.model.guard.BusyLock;
 import dev.pagetwin.checker.model.guard.HangDetector;
-import dev.pagetwin.checker.design.guard.JavaLocks;
 import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
@@ -13,13 +13,8 @@ import dev.pagetwin.impl.path.shared.FailNth;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.TagSpan;
 import dev.pagetwin.spec.op.compound.LockRace;
-import java.io.ByteArrayOutputStream;
-import java.lang.reflect.Array;
 import java.lang.reflect.Field;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,7 +23,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Drives one instance of a design through many swap-outs, and counts the Java objects that the design holds meanwhile.
@@ -162,8 +156,6 @@ final class SwapWorkload {
         }
     }
 
-    
-
     /**
      * The result of one round.
      *
@@ -228,7 +220,9 @@ final class SwapWorkload {
         Map<ObjectGraph.Place, PlaceContents> contents = new HashMap<>();
         for (Field field : ObjectGraph.fields(design.getClass())) {
             ObjectGraph.walk(
-                    design, field, (place, object) -> contents.merge(place, PlaceContents.of(object), PlaceContents::followedBy));
+                    design,
+                    field,
+                    (place, object) -> contents.merge(place, PlaceContents.of(object), PlaceContents::followedBy));
         }
         return contents;
     }

@@ -249,7 +249,8 @@ public final class TestStatics {
             }
         });
         // The class of a lambda is a hidden class.
-        boolean hasLambda = replaceable.stream().anyMatch(value -> value != null && value.getClass().isHidden());
+        boolean hasLambda = replaceable.stream()
+                .anyMatch(value -> value != null && value.getClass().isHidden());
         if (Thrown.isForeign(field.getDeclaringClass()) && hasLambda) {
             throw refusal(
                     field,

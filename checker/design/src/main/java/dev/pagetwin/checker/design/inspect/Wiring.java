@@ -32,8 +32,8 @@ public final class Wiring {
         if (design instanceof PageTableHooks hooks) {
             paths = paths.with(PageTables.class, kernel -> {
                 PlainPtes plainPtes = new PlainPtes();
-                HookedPageTables tables =
-                        new HookedPageTables(kernel.geometry, kernel.frames, kernel.arch, kernel.geometry.cont() > 1 ? hooks : plainPtes);
+                HookedPageTables tables = new HookedPageTables(
+                        kernel.geometry, kernel.frames, kernel.arch, kernel.geometry.cont() > 1 ? hooks : plainPtes);
                 // A design may ask for the CPU while it is attached.
                 tables.setCpu(kernel.tuning.cpu());
                 PageTableEnv env = tables.newEnv();

@@ -36,6 +36,7 @@ final class DesignCode {
 
     /** Caches the class files by internal name. The value is empty for a class that is not the user's. */
     private final Map<String, Optional<ClassFile>> files = new TreeMap<>();
+
     private final Set<DesignMethod> methods = new LinkedHashSet<>();
 
     /** The classes of which the reachable code creates instances. */

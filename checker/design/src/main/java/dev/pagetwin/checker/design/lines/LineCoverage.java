@@ -50,6 +50,7 @@ public final class LineCoverage {
 
     /** The class files with probes, by the full name of the class. */
     private final Map<String, byte[]> instrumented = new HashMap<>();
+
     private final List<DesignCode.ClassFile> classes = new ArrayList<>();
 
     /** The methods whose lines are expected to run. */

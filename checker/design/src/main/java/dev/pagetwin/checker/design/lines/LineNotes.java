@@ -37,6 +37,7 @@ final class LineNotes {
     /** Every line that is expected to run, with its method. */
     private final Map<FileLine, SourceMethod> lines =
             new TreeMap<>(Comparator.comparing(FileLine::file).thenComparingInt(FileLine::number));
+
     private final Set<FileLine> ran = new HashSet<>();
     private final Set<String> withoutLineNumbers = new TreeSet<>();
 

@@ -43,8 +43,9 @@ final class TestableMethods {
     static Set<DesignMethod> of(String design, DesignCode code) {
         Set<DesignMethod> exempt = new HashSet<>();
         Set<DesignMethod> entryPoints = new HashSet<>();
-        List<DesignMethod> instanceMethods =
-                code.withInherited(design).filter(DesignMethod::isCallableOnInstance).toList();
+        List<DesignMethod> instanceMethods = code.withInherited(design)
+                .filter(DesignMethod::isCallableOnInstance)
+                .toList();
         for (DesignMethod method : instanceMethods) {
             boolean isOverridden = code.resolve(design, method.signature()).noneMatch(method::equals);
             if (EXEMPT_HOOKS.contains(method.signature()) || isOverridden) {

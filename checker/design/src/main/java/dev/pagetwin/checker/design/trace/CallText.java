@@ -1,12 +1,10 @@
 package dev.pagetwin.checker.design.trace;
 
-import dev.pagetwin.checker.model.code.TracedCall;
-import java.util.LinkedHashSet;
-import java.util.Set;
-import dev.pagetwin.checker.model.twin.ObjectSymbols;
 import dev.pagetwin.checker.design.inspect.ObjectText;
+import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
+import dev.pagetwin.checker.model.twin.ObjectSymbols;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.impl.mm.PteCodec;
@@ -18,6 +16,8 @@ import dev.pagetwin.spec.state.MmId;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

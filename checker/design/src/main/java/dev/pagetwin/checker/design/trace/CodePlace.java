@@ -24,7 +24,6 @@ import org.objectweb.asm.tree.MethodNode;
 record CodePlace(String text, boolean byUser) {
     static final CodePlace NOT_IMPLEMENTED = new CodePlace(TracedCall.NOT_IMPLEMENTED, false);
 
-
     /** The place of a call that was recorded without details. */
     static final CodePlace UNKNOWN = new CodePlace("", false);
 

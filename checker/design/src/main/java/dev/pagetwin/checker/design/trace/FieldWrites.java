@@ -30,6 +30,7 @@ public final class FieldWrites {
     /** The names of library methods that add to or update a collection, an array or a counter. */
     private static final Pattern ADDS =
             Pattern.compile("(put|add|push|offer|compute|merge|set|fill|arraycopy|increment|decrement).*");
+
     private static final Pattern REMOVES = Pattern.compile("(remove|clear|poll|pop|retain).*");
 
     /**
@@ -47,6 +48,7 @@ public final class FieldWrites {
 
     /** The field names in the path of the change: {@code saved} and {@code tags} for {@code saved[3].tags}. */
     private final Set<String> fields;
+
     private final Set<String> visited = new HashSet<>();
     private final Set<Write> writes = new LinkedHashSet<>();
 

@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.design.trace;
 
-import dev.pagetwin.checker.model.twin.ObjectSymbols;
-import dev.pagetwin.checker.model.code.FieldChange;
-import java.util.function.Function;
-import dev.pagetwin.impl.Kernel;
+import dev.pagetwin.checker.design.inspect.FieldValues;
 import dev.pagetwin.checker.model.code.CallTracer;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
-import dev.pagetwin.checker.design.inspect.FieldValues;
+import dev.pagetwin.checker.model.twin.ObjectSymbols;
+import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.DesignHooks;
 import dev.pagetwin.impl.arch.PageTableEnv;
@@ -25,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -70,6 +70,7 @@ public final class HookRecorder implements CallTracer {
 
     /** The running hook's service calls beyond {@link #MAX_SERVICES}. */
     private int unrecorded;
+
     private Level level = Level.NOTHING;
     private boolean inStep;
     private boolean inHook;
@@ -185,7 +186,7 @@ public final class HookRecorder implements CallTracer {
                 .add(new TracedCall(
                         call.name(),
                         text.of(call, completion),
-                text.operands(call, completion),
+                        text.operands(call, completion),
                         place.text(),
                         place.byUser(),
                         completion.threw(),

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.design.inspect;
 
-import dev.pagetwin.checker.model.code.FieldChange;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.model.code.FieldChange;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;

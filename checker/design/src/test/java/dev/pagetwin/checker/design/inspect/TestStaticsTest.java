@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.spec.preset.Presets;
 import java.io.IOException;
 import java.net.URL;

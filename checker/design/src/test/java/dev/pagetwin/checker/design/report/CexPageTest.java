@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.report.html.CexPage;
-import dev.pagetwin.checker.model.report.html.Pages;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.host.Resource;
@@ -11,6 +9,8 @@ import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.report.RecordedRun;
+import dev.pagetwin.checker.model.report.html.CexPage;
+import dev.pagetwin.checker.model.report.html.Pages;
 import dev.pagetwin.checker.model.twin.Design;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

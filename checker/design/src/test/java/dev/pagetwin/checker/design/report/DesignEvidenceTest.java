@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.report.FailureAdvice;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import static dev.pagetwin.checker.model.design.CompiledDesigns.SWAP_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,8 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.report.FailureAdvice;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -12,12 +11,13 @@ import dev.pagetwin.checker.model.cex.DesignField;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.design.hooks.FoldingHooks;
 import dev.pagetwin.checker.model.design.hooks.LazyBlockHooks;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.report.FailureAdvice;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.arch.mte.MteSpilled;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.catalog.OpKind;
@@ -91,7 +91,8 @@ class FailureAdviceTest {
         // As if core mm had thrown the same, on a value that a hook returned.
         Throwable inCoreMm = new ArrayIndexOutOfBoundsException();
         inCoreMm.setStackTrace(
-                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)});
+                new StackTraceElement[] {new StackTraceElement("dev.pagetwin.impl.path.vma.Zap", "zap", "Zap.java", 1)
+                });
         Thrown.caught(inCoreMm);
         assertThat(String.join("\n", FailureAdvice.evidence(cex, recording, throwing)))
                 .contains("also check what its hooks return")

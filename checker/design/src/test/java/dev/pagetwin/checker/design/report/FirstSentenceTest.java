@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.report.FailureSentence;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
 import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.report.FailureSentence;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.spec.invariant.Invariant;

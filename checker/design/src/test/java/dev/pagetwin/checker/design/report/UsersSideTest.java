@@ -1,16 +1,16 @@
 package dev.pagetwin.checker.design.report;
 
-import dev.pagetwin.checker.model.report.CexText;
-import dev.pagetwin.checker.model.report.RecordedRun;
 import static dev.pagetwin.checker.model.design.CompiledDesigns.SWAP_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Wrap;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Texts;
 import dev.pagetwin.checker.model.design.CompiledDesigns;
-import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.report.CexText;
+import dev.pagetwin.checker.model.report.RecordedRun;
 import dev.pagetwin.checker.model.report.html.CexPage;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;

@@ -1,23 +1,23 @@
 package dev.pagetwin.checker.design.search;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.pagetwin.checker.common.result.Progress;
+import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.design.UserDesign;
+import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.explain.Hunt;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.Limit;
 import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.PlannedRun.Origin;
 import dev.pagetwin.checker.model.random.RandomSearch;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
 import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.random.ShortScript;
 import dev.pagetwin.checker.model.random.ShorterFailure;
-import static org.assertj.core.api.Assertions.assertThat;
-
-import dev.pagetwin.checker.common.result.Progress;
-import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.model.cex.Counterexample;
-import dev.pagetwin.checker.model.design.Designs;
-import dev.pagetwin.checker.design.UserDesign;
-import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.random.PlannedRun.Origin;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;

@@ -1,13 +1,10 @@
 package dev.pagetwin.checker.design.search;
 
-import dev.pagetwin.checker.model.random.PlannedRun;
-import dev.pagetwin.checker.model.random.RandomSearch;
-import dev.pagetwin.checker.model.random.RunSchedule;
-import dev.pagetwin.checker.model.random.SeededBugRun;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.common.stop.Stop;
+import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -16,8 +13,11 @@ import dev.pagetwin.checker.model.cex.OpText;
 import dev.pagetwin.checker.model.cex.TargetReplay;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.StoreDesign;
-import dev.pagetwin.checker.design.UserDesign;
 import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.random.PlannedRun;
+import dev.pagetwin.checker.model.random.RandomSearch;
+import dev.pagetwin.checker.model.random.RunSchedule;
+import dev.pagetwin.checker.model.random.SeededBugRun;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.LiveRun;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.csource;
 
-import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.csource.wasm.Trap;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
@@ -8,6 +7,7 @@ import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.adi.Adi;
 import dev.pagetwin.impl.mm.PteCodec;
+import dev.pagetwin.impl.page.NibbleTags;
 import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.SlotNo;
 import dev.pagetwin.spec.id.VpnNo;
@@ -82,6 +82,7 @@ final class AdiInC extends Adi {
     private boolean inspecting;
     /** Whether the save hook is running. Only its allocations can be made to fail. */
     private boolean saving;
+
     private boolean reportsLeaks = true;
     /** A buffer for the tags of one page of the model, two granules to a byte. */
     private byte[] packedTags = new byte[0];
@@ -144,7 +145,8 @@ final class AdiInC extends Adi {
             packedTags = new byte[geometry.tagBytes()];
             scratchTags = new byte[packedTags.length];
             int wasmPages = (Heap.BASE + heapBytes()) / Memory.PAGE_SIZE + 1;
-            instance = compiler.sandbox(defines(geometry.granules()), wasmPages, importHandlers(), ByteArrayMemory::new);
+            instance =
+                    compiler.sandbox(defines(geometry.granules()), wasmPages, importHandlers(), ByteArrayMemory::new);
             sandbox = instance;
             instance.export("start").call();
             heap = new Heap(
@@ -179,7 +181,8 @@ final class AdiInC extends Adi {
             locks.freed((int) args[0], heap().free((int) args[0]));
             return 0;
         });
-        handlers.put("lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], /* counts= */ !inspecting));
+        handlers.put(
+                "lock", args -> locks.lock((int) args[0], (int) args[1], (int) args[2], /* counts= */ !inspecting));
         handlers.put("unlock", args -> locks.unlock((int) args[0], (int) args[1]));
         handlers.put("done", args -> endHook());
         handlers.put("__ubsan_handle_type_mismatch_v1_abort", args -> {
@@ -401,7 +404,9 @@ final class AdiInC extends Adi {
     }
 
     private int countSwapAndMigrationEntries(int mm, int descriptor) {
-        long lastPage = Math.min(readDescriptor(mm, descriptor, FIELD_LAST_PAGE), env().geometry().vas() - 1);
+        long lastPage = Math.min(
+                readDescriptor(mm, descriptor, FIELD_LAST_PAGE),
+                env().geometry().vas() - 1);
         int count = 0;
         for (int va = (int) readDescriptor(mm, descriptor, FIELD_FIRST_PAGE); va <= lastPage; va++) {
             long pte = env().pte(mm, Ids.vpn(va));

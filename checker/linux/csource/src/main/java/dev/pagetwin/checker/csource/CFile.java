@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.csource;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.Unit;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Lists the names that a C file defines and uses, and can cut the file down to some of its functions.
@@ -214,7 +214,8 @@ final class CFile {
         while (keptMore) {
             keptMore = false;
             for (Part part : parts) {
-                boolean isGlobalVariable = !part.function() && !STATIC_OR_MACRO.matcher(part.head()).matches();
+                boolean isGlobalVariable = !part.function()
+                        && !STATIC_OR_MACRO.matcher(part.head()).matches();
                 if ((isGlobalVariable || wanted.contains(part.name())) && kept.add(part)) {
                     String text = String.join("\n", lines.subList(part.from(), part.to() + 1));
                     WORD.matcher(Lexer.blank(text, Lexer.Kind.COMMENT))

@@ -72,9 +72,11 @@ final class Heap {
     private int chunksTouched;
     /** The first chunks of the allocations that {@link #save} has reached, in the order of their discovery. */
     private int[] queue = new int[16];
+
     private int queueLength;
     /** The address that the next allocation to be reached gets in the snapshot. */
     private int nextNewAddress;
+
     private boolean reportsLeaks = true;
 
     /**
@@ -217,7 +219,8 @@ final class Heap {
             }
             if (reportsLeaks) {
                 throw new Trap(
-                        "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed", new LostMemory());
+                        "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed",
+                        new LostMemory());
             }
             free(addressOf(lost));
         }

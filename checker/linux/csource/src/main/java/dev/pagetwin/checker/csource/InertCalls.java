@@ -42,17 +42,17 @@ final class InertCalls {
         boolean isKeptAs(Site patched) {
             return words.equals(patched.words)
                     && depth == patched.depth
-                            && patched.later.stream().noneMatch(this::isOnlyCalledEarlier)
-                            && patched.earlier.stream().noneMatch(this::isOnlyCalledLater);
-                    }
+                    && patched.later.stream().noneMatch(this::isOnlyCalledEarlier)
+                    && patched.earlier.stream().noneMatch(this::isOnlyCalledLater);
+        }
 
-                    private boolean isOnlyCalledEarlier(String function) {
-                        return earlier.contains(function) && !later.contains(function);
-                    }
+        private boolean isOnlyCalledEarlier(String function) {
+            return earlier.contains(function) && !later.contains(function);
+        }
 
-                    private boolean isOnlyCalledLater(String function) {
-                        return later.contains(function) && !earlier.contains(function);
-                    }
+        private boolean isOnlyCalledLater(String function) {
+            return later.contains(function) && !earlier.contains(function);
+        }
     }
 
     private InertCalls() {}

@@ -18,6 +18,7 @@ final class MissingNames {
     /** An error about an unknown type or identifier. The group is that name. */
     private static final Pattern NAMED = Pattern.compile("error: (?:unknown type name|use of undeclared identifier"
             + "|[^']*(?:incomplete|never completed)[^']*|tentative definition has type) '(?:const )?([\\w ]+?)[ *]*'");
+
     private static final Pattern UNDECLARED = Pattern.compile("error: use of undeclared identifier '(\\w+)'");
     private static final Pattern MEMBER = Pattern.compile("error: no member named '(\\w+)' in '([\\w ]+)'");
     /** A warning about an undeclared function. The groups are {@code FILE:LINE} and the function's name. */

@@ -108,9 +108,11 @@ final class PatchedSources {
                 .filter(path -> path.toString().endsWith(".h") || isCFileBeside(path, files))
                 .toList();
     }
-private boolean isCFileBeside(Path path, List<Path> files) {
-    Path directory = path.resolveSibling(".");
-    return path.toString().endsWith(".c")
-            && files.stream().anyMatch(file -> applied(file).resolveSibling(".").equals(directory));
-}
+
+    private boolean isCFileBeside(Path path, List<Path> files) {
+        Path directory = path.resolveSibling(".");
+        return path.toString().endsWith(".c")
+                && files.stream()
+                        .anyMatch(file -> applied(file).resolveSibling(".").equals(directory));
+    }
 }

@@ -146,7 +146,8 @@ enum Shim {
             if (name.equals("mte_sync_tags") && hasOldPteArgument(signature)) {
                 options.add("-DOLD_" + name);
             }
-            if (name.equals("mte_sync_tags") && EntryPoints.parameters(signature).equals("pte_t")) {
+            if (name.equals("mte_sync_tags")
+                    && EntryPoints.parameters(signature).equals("pte_t")) {
                 options.add("-DSINGLE_" + name);
             }
         });

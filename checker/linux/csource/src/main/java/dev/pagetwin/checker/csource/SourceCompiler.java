@@ -6,17 +6,14 @@ import dev.pagetwin.checker.csource.wasm.SourceException;
 import dev.pagetwin.checker.csource.wasm.WasmInstance;
 import dev.pagetwin.checker.csource.wasm.WasmModule;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -78,6 +75,7 @@ final class SourceCompiler {
 
     /** The linker's two errors that name a symbol. */
     private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
+
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
 
     /** The import that coverage probes call. */
@@ -349,8 +347,9 @@ final class SourceCompiler {
             } else if (mismatch.find()) {
                 String name = String.valueOf(mismatch.group(1));
                 if (!EntryPoints.unknownSignatures(functions()).containsKey(name)) {
-                    missing.addOther(locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
-                            + "or in a call. If only its prototype is missing, pass that with --include FILE");
+                    missing.addOther(
+                            locationOf(name) + name + " has one signature here, and another in pagetwin's stubs "
+                                    + "or in a call. If only its prototype is missing, pass that with --include FILE");
                 }
             }
         }
@@ -475,7 +474,11 @@ final class SourceCompiler {
         clang.translate(probed, options, ir);
         Files.writeString(ir, AsmCalls.of(CFile.textOf(ir)));
         clang.compile(
-                ir, file, List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"), lineProbes, object);
+                ir,
+                file,
+                List.of("--target=wasm32", "-O2", "-mbulk-memory", "-Wno-override-module"),
+                lineProbes,
+                object);
     }
 
     private CFile parsed(Path file) {

@@ -21,7 +21,6 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -80,7 +79,7 @@ final class SourceCoverage {
                     && function.name().equals(other.name());
         }
 
-        /** Such as {@code mte_save_tags (mteswap.c:24)}. */
+        /** The function and its place, such as {@code mte_save_tags (mteswap.c:24)}. */
         String label() {
             return function.name() + " (" + file.getFileName() + ":" + function.first() + ")";
         }
@@ -107,6 +106,7 @@ final class SourceCoverage {
 
     /** The answers that each test for a CPU feature has got so far. */
     private final Map<FeatureTest, Set<Boolean>> featureTests = new ConcurrentHashMap<>();
+
     private final List<PatchedSources.Change> changes;
     private final Map<Path, List<ProbedFunction>> functionsByFile = new LinkedHashMap<>();
     /** The numbers of the probes that have fired. */
@@ -180,7 +180,8 @@ final class SourceCoverage {
             boolean usesChangedDefinition =
                     function.units().stream().anyMatch(unit -> !Collections.disjoint(changedNames, unit.words()));
             if (listed || usesChangedDefinition) {
-                added.add(new ProbedFunction(id, file, function, isChanged, listed, blocks, new BitSet(), countParameterOf(function)));
+                added.add(new ProbedFunction(
+                        id, file, function, isChanged, listed, blocks, new BitSet(), countParameterOf(function)));
                 id += blocks.size() + 1; // one probe for each block, and one for a batch
             }
             if (!isChanged) {
@@ -191,7 +192,9 @@ final class SourceCoverage {
         added.stream().filter(ProbedFunction::changed).forEach(probed -> markChangedBlocks(probed, oldBlocks));
         for (PatchedSources.Change change : changes) {
             if (change.copy().equals(file)) {
-                added.stream().filter(ProbedFunction::changed).forEach(probed -> markDeletions(probed, change.before()));
+                added.stream()
+                        .filter(ProbedFunction::changed)
+                        .forEach(probed -> markDeletions(probed, change.before()));
             }
         }
         functionsByFile.putIfAbsent(file, added);
@@ -370,7 +373,8 @@ final class SourceCoverage {
     /** The words of the blocks that ran, and of the local variables of their functions. */
     private List<String> wordsThatRan() {
         List<String> words = new ArrayList<>();
-        for (ProbedFunction probed : functionsByFile.values().stream().flatMap(List::stream).toList()) {
+        for (ProbedFunction probed :
+                functionsByFile.values().stream().flatMap(List::stream).toList()) {
             for (int i = 0; i < probed.blocks().size(); i++) {
                 if (probesHit.contains(probed.id() + i)) {
                     words.addAll(probed.blocks().get(i).words());
@@ -408,7 +412,9 @@ final class SourceCoverage {
         reasons.addAll(listingOrNothing("changed by the patch but never ran: ", linesNotRun(/* onlyChanged= */ true)));
         reasons.addAll(listingOrNothing(
                 "changed by the patch but " + NO_BATCH,
-                functionsWithoutBatch().filter(ProbedFunction::changesUseOfCount).map(ProbedFunction::label)));
+                functionsWithoutBatch()
+                        .filter(ProbedFunction::changesUseOfCount)
+                        .map(ProbedFunction::label)));
         reasons.addAll(listingOrNothing(
                 "changed by the patch but not compiled: ",
                 changes.stream()
@@ -419,8 +425,8 @@ final class SourceCoverage {
         listedFunctions()
                 .filter(this::wasCalled)
                 .forEach(probed -> used.addAll(probed.function().signature().words()));
-        reasons.addAll(
-                listingOrNothing("changed by the patch but never used: ", definitions.unused(functionsByFile.keySet(), used).stream()));
+        reasons.addAll(listingOrNothing(
+                "changed by the patch but never used: ", definitions.unused(functionsByFile.keySet(), used).stream()));
         reasons.addAll(listingOrNothing(
                 "changed by the patch, but the model cannot see the effect: ",
                 changes.stream()
@@ -436,7 +442,8 @@ final class SourceCoverage {
             for (int block = 1; block < probed.blocks().size(); block++) {
                 boolean ran = probesHit.contains(probed.id() + block);
                 if (!ran && (!onlyChanged || probed.changedBlocks().get(block))) {
-                    places.add(probed.file().getFileName() + ":" + probed.blocks().get(block).lines());
+                    places.add(probed.file().getFileName() + ":"
+                            + probed.blocks().get(block).lines());
                 }
             }
         }

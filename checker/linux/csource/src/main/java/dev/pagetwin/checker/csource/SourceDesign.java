@@ -59,6 +59,7 @@ public final class SourceDesign implements Design {
     private final List<SourceCompiler> allCompilers;
     /** The same files without the patch; null if there is no patch, or if the patch adds all of them. */
     private final @Nullable SourceDesign base;
+
     private final SourceCoverage coverage;
     private final Map<Shim, SourceCompiler> compilers;
     /** Judges whether the base has a failure too; null if there is no base. */
@@ -136,7 +137,8 @@ public final class SourceDesign implements Design {
             List<Path> patchedFiles =
                     new ArrayList<>(files.stream().map(patch::applied).toList());
             patchedFiles.addAll(patch.addedFiles(patchedFiles));
-            return compile(patchedFiles, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
+            return compile(
+                    patchedFiles, includes, List.of(copies, root), directory.resolve("after"), base, patch.changes());
         } catch (IOException e) {
             throw new SourceException(String.valueOf(e));
         }
@@ -184,8 +186,8 @@ public final class SourceDesign implements Design {
         for (Map.Entry<Shim, List<Path>> group : groupByShim(files).entrySet()) {
             Shim shim = group.getKey();
             List<Path> groupFiles = group.getValue();
-            SourceCompiler compiler =
-                    new SourceCompiler(clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
+            SourceCompiler compiler = new SourceCompiler(
+                    clang, shim, directory.resolve(shim.name()), groupFiles, includes, trees, coverage);
             // Compiles once for a small model, so that errors in the files are reported before any test runs.
             compiler.build(
                     switch (shim) {
@@ -355,8 +357,7 @@ public final class SourceDesign implements Design {
 
     /** Returns a copy of this design in which leaked memory does not fail a run. The two share their coverage. */
     public SourceDesign ignoringLeaks() {
-        SourceDesign design =
-                new SourceDesign(name, compilers, base == null ? null : base.ignoringLeaks(), coverage);
+        SourceDesign design = new SourceDesign(name, compilers, base == null ? null : base.ignoringLeaks(), coverage);
         design.reportsLeaks = false;
         return design;
     }

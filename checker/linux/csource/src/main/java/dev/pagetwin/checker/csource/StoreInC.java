@@ -40,6 +40,7 @@ class StoreInC extends Mte {
 
     /** Whether each slot's element of {@link #savedTagsCache} is valid. */
     private boolean[] isCached = new boolean[0];
+
     private boolean reportsLeaks = true;
 
     StoreInC(SourceCompiler compiler) {
@@ -127,7 +128,8 @@ class StoreInC extends Mte {
 
     @Override
     public void swapInvalidatePage(@SlotNo int slot) {
-        callsThatModify().call(
+        callsThatModify()
+                .call(
                         "invalidate_page",
                         env().geometry().swapDeviceOf(slot),
                         env().geometry().offsetOnDevice(slot));

@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 final class StubLimits {
     /** A line of clang's output. The groups are the file, the line number and the message. */
     private static final Pattern ERROR = Pattern.compile("(.*):(\\d+):\\d+: (?:fatal )?error: (.*)");
+
     private static final Pattern MEMBER = Pattern.compile("no member named '\\w+' in '(?:struct |union )?(\\w+)'");
     /** A name with an underscore that is followed by an opening parenthesis. */
     private static final Pattern CALL = Pattern.compile("\\b\\w+_\\w+(?=\\s*\\()");
@@ -71,7 +72,8 @@ final class StubLimits {
                     isGap = !definesStruct(text, String.valueOf(member.group(1)));
                 } else {
                     boolean inUsersFile = file.equals(error.group(1));
-                    isGap = isUndeclaredGlobal(diagnostic) || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
+                    isGap = isUndeclaredGlobal(diagnostic)
+                            || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
                 }
                 return isGap ? limit(List.of(diagnostic)) : failure;
             }
@@ -81,14 +83,18 @@ final class StubLimits {
 
     /** Whether the name stands before an opening brace, or after a closing one as in a typedef. */
     private static boolean definesStruct(String text, String name) {
-        return Pattern.compile("\\b" + name + "\\s*\\{|\\}[ \\t]*" + name + ";").matcher(text).find();
+        return Pattern.compile("\\b" + name + "\\s*\\{|\\}[ \\t]*" + name + ";")
+                .matcher(text)
+                .find();
     }
 
     /** Whether a line defines the name as a macro, or begins with a type and then the name. */
     private static boolean definesMacroOrFunction(String text, String name) {
         String macro = "#\\s*define\\s+";
         String returnType = "(?!static " + name + ")\\w[\\w *]*[ *]";
-        return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b").matcher(text).find();
+        return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b")
+                .matcher(text)
+                .find();
     }
 
     /** Without its definition, a macro such as a loop header looks like a syntax error. */

@@ -132,7 +132,9 @@ final class SuspectLines {
     private void addSection(List<String> lines, String title, BitSet numbers) {
         if (!numbers.isEmpty()) {
             lines.add(title);
-            numbers.stream().mapToObj(number -> "  " + compiler.describeLine(number)).forEach(lines::add);
+            numbers.stream()
+                    .mapToObj(number -> "  " + compiler.describeLine(number))
+                    .forEach(lines::add);
         }
     }
 }

@@ -100,7 +100,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         }
         Map<String, WasmInstance.ImportHandler> handlers = kernelImports(frames, arch);
         handlers.putAll(hardwareImports());
-        instance = compiler.sandbox(defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
+        instance = compiler.sandbox(
+                defines(geometry.cont()), WASM_PAGES, handlers, limits -> new TableMemory(limits, this));
         get = instance.export("get");
         getLockless = instance.export("get_lockless");
         setPtes = instance.export("set_ptes");

@@ -76,11 +76,13 @@ final class TagCalls {
 
     /** The model's pages, flags and PTEs. */
     private final ArchEnv env;
+
     private final SourceCoverage coverage;
     private final Heap heap;
     private final LocksInC locks;
     /** The C functions that have been looked up so far, by name. */
     private final Map<String, WasmInstance.Export> exports = new HashMap<>();
+
     private final WasmInstance sandbox;
     /** Whether the user's files define {@code copy_highpage}. */
     private final boolean hasCopyHighpage;
@@ -116,6 +118,7 @@ final class TagCalls {
     private Hook runningHook = Hook.NONE;
     /** The folio of the running swap hook: its first PFN, its first swap slot and its number of pages. */
     private int folioHead;
+
     private @SlotNo int folioSlot = Ids.slot(0);
     private int folioPages = 1;
 

@@ -73,9 +73,11 @@ final class AnyExpander {
 
     /** The case as the file has it, with a {@link #PLACEHOLDER} for each {@code any} line. */
     private final Litmus.Case written;
+
     private final Map<Integer, AnyLine> anyLines;
     /** This case's share of {@link #MAX_CASES}. */
     private final int maxCases;
+
     private final AnyCalls candidates;
     private final List<Litmus.Case> cases = new ArrayList<>();
 

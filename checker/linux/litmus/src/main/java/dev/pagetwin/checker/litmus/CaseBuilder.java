@@ -5,12 +5,12 @@ import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errors;
 import dev.pagetwin.checker.litmus.syscall.Limits;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -42,6 +42,7 @@ import java.util.stream.Stream;
 final class CaseBuilder {
     /** The use of a variable, such as {@code $n}. */
     static final Pattern VARIABLE = Pattern.compile("\\$\\w*");
+
     private static final List<String> CALL_NAMES =
             Stream.of(CallType.values()).map(CallType::text).toList();
 
@@ -51,9 +52,11 @@ final class CaseBuilder {
     private final List<LitmusWord> setupLine;
     /** The words of each line that has a call. */
     private final List<List<LitmusWord>> callLines;
+
     private final Map<String, String> values;
     /** Computes size expressions, such as {@code 2*cont}. */
     private final Sizes sizes;
+
     private final Set<Integer> anyLines;
     private final Set<String> usedVariables = new HashSet<>();
 
@@ -78,7 +81,8 @@ final class CaseBuilder {
     /** Builds the case. Throws {@link BadInput} at the first mistake, with the values of the variables. */
     Litmus.Case build() {
         try {
-            return new Litmus.Case(values, program(), indexOfSweptCall(Arg.FAIL_NTH), indexOfSweptCall(Arg.DELAY), NamedFacts.NONE);
+            return new Litmus.Case(
+                    values, program(), indexOfSweptCall(Arg.FAIL_NTH), indexOfSweptCall(Arg.DELAY), NamedFacts.NONE);
         } catch (BadInput mistake) {
             if (values.isEmpty()) {
                 throw mistake;

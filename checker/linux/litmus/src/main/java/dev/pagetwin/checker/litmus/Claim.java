@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.litmus;
 
-import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

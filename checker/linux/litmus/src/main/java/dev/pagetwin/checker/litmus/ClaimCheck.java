@@ -108,7 +108,9 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
      * which some choices of {@code any} could not run, since one of those may be its witness.
      */
     private UnmetClaim judgeWithoutBase(List<Litmus.Case> broken, Column tested) {
-        List<Litmus.Case> certainlyBroken = broken.stream().filter(testCase -> !mayHaveSkippedWitness(testCase)).toList();
+        List<Litmus.Case> certainlyBroken = broken.stream()
+                .filter(testCase -> !mayHaveSkippedWitness(testCase))
+                .toList();
         return certainlyBroken.isEmpty()
                 ? notHolding(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
                 : brokenIn(certainlyBroken, tested, releaseRemark(certainlyBroken, tested));
@@ -174,7 +176,8 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 .mapToInt(numbersInRun::get)
                 .max()
                 .orElse(0);
-        return new BreakingRun(run.program(), lastCall, Math.max(0, run.variant().preempted()));
+        return new BreakingRun(
+                run.program(), lastCall, Math.max(0, run.variant().preempted()));
     }
 
     /** Whether all runs of a case are complete, know the claim's facts, and bear the claim out. */
@@ -281,7 +284,9 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
 
     /** Whether all runs of a family are complete, and know all facts of the claim. */
     private boolean isFullyKnown(List<Litmus.Case> family, Column column) {
-        return family.stream().allMatch(testCase -> column.isComplete(testCase) && claim.isKnownIn(column.runsOf(testCase).outcomes()));
+        return family.stream()
+                .allMatch(testCase -> column.isComplete(testCase)
+                        && claim.isKnownIn(column.runsOf(testCase).outcomes()));
     }
 
     /** Whether a case breaks the claim. A case that misses the test's assumptions can only break an assumption. */

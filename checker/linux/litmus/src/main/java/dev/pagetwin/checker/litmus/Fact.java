@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -100,7 +100,8 @@ public final class JointTable {
                 cases.stream().filter(this::isAnsweredByAll).toList();
         Set<Fact> hidden = hiddenFacts(test());
         StringJoiner parts = new StringJoiner("; ");
-        long differing = compared.stream().filter(testCase -> differs(testCase, hidden)).count();
+        long differing =
+                compared.stream().filter(testCase -> differs(testCase, hidden)).count();
         parts.add("the outcomes differ in " + differing + " of " + Phrases.count(compared.size(), "case"));
         if (compared.size() < cases.size()) {
             parts.add(Phrases.count(cases.size() - compared.size(), "case") + " not compared");
@@ -279,9 +280,7 @@ public final class JointTable {
 
     /** The runs of a case in each column. */
     private List<CaseRuns> runsOf(Litmus.Case testCase) {
-        return columns.stream()
-                .map(column -> column.tested().runsOf(testCase))
-                .toList();
+        return columns.stream().map(column -> column.tested().runsOf(testCase)).toList();
     }
 
     /** The test with each case that any of the columns has run. */

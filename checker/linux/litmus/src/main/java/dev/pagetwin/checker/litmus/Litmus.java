@@ -97,7 +97,9 @@ public record Litmus(
             if (choice.places().isEmpty()) {
                 return program;
             }
-            long writtenCalls = choice.places().stream().filter(place -> place != Program.NO_CALL).count();
+            long writtenCalls = choice.places().stream()
+                    .filter(place -> place != Program.NO_CALL)
+                    .count();
             return program.first((int) writtenCalls + choice.calls().size());
         }
 
@@ -244,7 +246,8 @@ public record Litmus(
         // Families whose choices have the same description are named together, each by its first case.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
         for (List<Case> family : families(chosen)) {
-            String choices = AnyChoice.describe(family.stream().map(Case::choice).toList());
+            String choices =
+                    AnyChoice.describe(family.stream().map(Case::choice).toList());
             byChoices.computeIfAbsent(choices, absent -> new ArrayList<>()).add(family.get(0));
         }
         StringJoiner text = new StringJoiner("; ");

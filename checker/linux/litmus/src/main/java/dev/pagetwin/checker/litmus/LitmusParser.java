@@ -76,7 +76,8 @@ final class LitmusParser {
                 .flatMap(word -> claimParser.parseShow(word).stream())
                 .toList();
         List<Litmus.Case> casesWithFacts = cases.stream()
-                .map(testCase -> testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimedFacts(testCase, claims))))
+                .map(testCase ->
+                        testCase.withFacts(NamedFacts.of(testCase.program(), shown, claimedFacts(testCase, claims))))
                 .toList();
         return new Litmus(
                 name,
@@ -92,7 +93,10 @@ final class LitmusParser {
 
     /** The facts of the claims that apply to a case. */
     private static List<Fact> claimedFacts(Litmus.Case testCase, List<Claim> claims) {
-        return claims.stream().filter(claim -> claim.covers(testCase)).flatMap(claim -> claim.facts().stream()).toList();
+        return claims.stream()
+                .filter(claim -> claim.covers(testCase))
+                .flatMap(claim -> claim.facts().stream())
+                .toList();
     }
 
     /** The first paragraph of the comment at the top of the file. */

@@ -40,6 +40,7 @@ final class OutcomeText {
 
     /** The facts that the test asks for. They are printed even if they have their usual value. */
     private final Set<Fact> named = new HashSet<>();
+
     private final List<Fact> sharedFacts = new ArrayList<>();
     private final List<Fact> varyingFacts = new ArrayList<>();
 
@@ -109,7 +110,8 @@ final class OutcomeText {
     }
 
     private OutcomeRows.Row reportFailedRow(String reason, List<Litmus.Case> cases) {
-        List<@Nullable Long> counts = countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
+        List<@Nullable Long> counts =
+                countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
         String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
         return new OutcomeRows.Row(counts, Map.of(), text + forCases(cases));
     }
@@ -130,7 +132,11 @@ final class OutcomeText {
         Map<FailedRow, List<Litmus.Case>> failed = new LinkedHashMap<>();
         for (Litmus.Case testCase : test.cases()) {
             List<CaseRuns> columns = runsOf.apply(testCase);
-            List<String> reasons = columns.stream().filter(runs -> runs.failed() > 0).map(CaseRuns::failure).distinct().toList();
+            List<String> reasons = columns.stream()
+                    .filter(runs -> runs.failed() > 0)
+                    .map(CaseRuns::failure)
+                    .distinct()
+                    .toList();
             for (String reason : reasons) {
                 List<Boolean> failedBy = columns.stream()
                         .map(runs -> runs.failed() > 0 && runs.failure().equals(reason))

@@ -48,8 +48,8 @@ final class Ranges {
         int first = Integer.parseInt(ends[0]);
         int last = Integer.parseInt(ends[1]);
         if (last < first || last - first >= MAX_VALUES) {
-            throw new IllegalArgumentException("found " + range + ", expected a rising range of at most "
-                    + Phrases.count(MAX_VALUES, "value"));
+            throw new IllegalArgumentException(
+                    "found " + range + ", expected a rising range of at most " + Phrases.count(MAX_VALUES, "value"));
         }
         return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
     }

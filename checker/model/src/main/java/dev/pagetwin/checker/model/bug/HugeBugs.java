@@ -4,8 +4,8 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.Row.visible;
 
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.vma.Mremap;
 import dev.pagetwin.impl.path.large.Pmd;
+import dev.pagetwin.impl.path.vma.Mremap;
 import java.util.List;
 
 /**
@@ -42,7 +42,8 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected boolean hasSingleOwner(int pfn) {
-                            return k.frames.refcount(pfn) == 1 + (k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0);
+                            return k.frames.refcount(pfn)
+                                    == 1 + (k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0);
                         }
                     }),
             // A THP fault initialises only the head page's tags.

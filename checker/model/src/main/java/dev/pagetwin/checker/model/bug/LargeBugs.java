@@ -6,12 +6,12 @@ import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.path.large.Collapse;
-import dev.pagetwin.impl.path.swap.FreeSwap;
 import dev.pagetwin.impl.path.large.LargeReuse;
 import dev.pagetwin.impl.path.large.LargeSwapIn;
-import dev.pagetwin.impl.path.shared.Mapping;
-import dev.pagetwin.impl.path.migrate.Migrate;
 import dev.pagetwin.impl.path.large.Split;
+import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.shared.Mapping;
+import dev.pagetwin.impl.path.swap.FreeSwap;
 import dev.pagetwin.impl.path.vma.Zap;
 import java.util.List;
 

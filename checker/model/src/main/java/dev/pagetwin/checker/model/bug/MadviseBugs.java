@@ -5,13 +5,13 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.mm.PteCodec;
-import dev.pagetwin.impl.path.large.Batch;
 import dev.pagetwin.impl.path.access.DirtyPte;
 import dev.pagetwin.impl.path.access.GupWrite;
+import dev.pagetwin.impl.path.access.Stg;
+import dev.pagetwin.impl.path.large.Batch;
+import dev.pagetwin.impl.path.migrate.SoftOffline;
 import dev.pagetwin.impl.path.swap.LazyFree;
 import dev.pagetwin.impl.path.swap.Reclaim;
-import dev.pagetwin.impl.path.migrate.SoftOffline;
-import dev.pagetwin.impl.path.access.Stg;
 import dev.pagetwin.impl.path.swap.Willneed;
 import dev.pagetwin.spec.id.Prot;
 import dev.pagetwin.spec.id.Rejection;

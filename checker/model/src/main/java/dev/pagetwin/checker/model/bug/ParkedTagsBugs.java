@@ -4,8 +4,8 @@ import static dev.pagetwin.checker.model.bug.Row.storage;
 
 import dev.pagetwin.impl.Ids;
 import dev.pagetwin.impl.arch.tagstorage.TagStorage;
-import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.migrate.Migrate;
+import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 

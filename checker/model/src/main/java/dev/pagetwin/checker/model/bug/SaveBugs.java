@@ -4,9 +4,9 @@ import static dev.pagetwin.checker.model.bug.Row.bug;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.path.shared.Release;
 import dev.pagetwin.impl.path.swap.FlushSlot;
 import dev.pagetwin.impl.path.swap.Reclaim;
-import dev.pagetwin.impl.path.shared.Release;
 import dev.pagetwin.impl.path.swap.Swapoff;
 import java.util.List;
 

@@ -6,10 +6,10 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.impl.mm.VmaFlags;
+import dev.pagetwin.impl.path.access.Ptrace;
 import dev.pagetwin.impl.path.fork.Cow;
 import dev.pagetwin.impl.path.shared.Mapping;
 import dev.pagetwin.impl.path.vma.Mprotect;
-import dev.pagetwin.impl.path.access.Ptrace;
 import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 

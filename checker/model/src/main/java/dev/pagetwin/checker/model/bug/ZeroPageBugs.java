@@ -5,8 +5,8 @@ import static dev.pagetwin.checker.model.bug.Row.visible;
 import static dev.pagetwin.checker.model.bug.SeededBug.AGREEMENT;
 
 import dev.pagetwin.impl.path.access.Ldg;
-import dev.pagetwin.impl.path.vma.Mprotect;
 import dev.pagetwin.impl.path.fork.ZeroPage;
+import dev.pagetwin.impl.path.vma.Mprotect;
 import java.util.List;
 
 /**

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.cex;
 
-import dev.pagetwin.spec.tagstorage.InvalidRegion;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
@@ -11,6 +10,7 @@ import dev.pagetwin.spec.id.Cpu;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
+import dev.pagetwin.spec.tagstorage.InvalidRegion;
 import dev.pagetwin.spec.tagstorage.Region;
 import dev.pagetwin.spec.tagstorage.RegionText;
 import java.util.List;
@@ -62,7 +62,18 @@ public final class BoundsReader {
     private static final Claim[] NON_DEFAULT_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
 
     /** The numbers of a {@code bounds} field. The components are those of {@link Bounds}. */
-    record Sizes(int mms, int vas, int pages, int slots, int granules, int tags, int data, int offsets, int order, int devices, int cont) {
+    record Sizes(
+            int mms,
+            int vas,
+            int pages,
+            int slots,
+            int granules,
+            int tags,
+            int data,
+            int offsets,
+            int order,
+            int devices,
+            int cont) {
         Bounds toBounds(Profile profile) {
             return new Bounds(mms, vas, pages, slots, granules, tags, data, profile)
                     .withOffsets(offsets)

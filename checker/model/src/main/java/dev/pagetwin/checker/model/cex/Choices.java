@@ -69,8 +69,7 @@ public final class Choices {
     /** Whether the value is legal. */
     boolean has(@Nullable Object value) {
         String text = OpText.value(arg, value);
-        return indexOf(text) >= 0
-                || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
+        return indexOf(text) >= 0 || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
     }
 
     /** Whether the argument may name the allocation that fails. Only a design's save of tags makes several. */

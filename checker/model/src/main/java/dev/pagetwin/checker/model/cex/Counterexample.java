@@ -4,9 +4,9 @@ import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.twin.harm.ImpactRun;
-import dev.pagetwin.checker.model.twin.Run;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
@@ -119,7 +119,8 @@ public record Counterexample(
         requireValid("source", source, Texts.isText(source, Texts.VALUE));
         requireValid("why", why, why.isEmpty() || Texts.isText(why, Texts.VALUE));
         description = Texts.description(List.copyOf(description));
-        requireValid("description", "", !description.isEmpty() && !description.get(0).isBlank());
+        requireValid(
+                "description", "", !description.isEmpty() && !description.get(0).isBlank());
         description.forEach(line -> requireValid("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
         steps = List.copyOf(steps);
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);

@@ -1,16 +1,17 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.checker.model.twin.harm.Stores;
 import dev.pagetwin.checker.model.twin.harm.Harm;
+import dev.pagetwin.checker.model.twin.harm.Stores;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /** Turns the sentence in the {@code harm} field of a counterexample file back into the {@link Harm} that wrote it. */
 public final class HarmReader {
     /** Matches "A reads wrong tags at v0". The groups are the process, what it reads, and the virtual page. */
-    private static final Pattern WRONG_READ = Pattern.compile("([A-Z]) reads wrong (tags|data) at v(0|[1-9][0-9]{0,3})");
+    private static final Pattern WRONG_READ =
+            Pattern.compile("([A-Z]) reads wrong (tags|data) at v(0|[1-9][0-9]{0,3})");
 
     /** A process is named by a single capital letter. */
     private static final Pattern PROCESS = Pattern.compile("\\b[A-Z]\\b");
@@ -23,7 +24,7 @@ public final class HarmReader {
         int page = read.matches() ? Integer.parseInt(String.valueOf(read.group(3))) : Va.MAX;
         if (page < Va.MAX) {
             Stores.Kind kind = "tags".equals(read.group(2)) ? Stores.Kind.TAGS : Stores.Kind.DATA;
-            
+
             return new Harm.WrongRead(property, kind, process(words.charAt(0)), Va.of(page));
         }
         if (words.startsWith(Harm.LeakedTags.PREFIX)) {

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.model.cex;
 
-import java.util.ArrayList;
-import java.util.List;
-import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.PteRace;
 import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.Id;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;

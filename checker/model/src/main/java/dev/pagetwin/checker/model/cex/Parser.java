@@ -205,7 +205,8 @@ public final class Parser {
         if (!parts.matches()
                 || !String.valueOf(lastStep).equals(parts.group(1))
                 || !Texts.isText(String.valueOf(parts.group(3)), Texts.DESCRIPTION)) {
-            throw phrase.unexpected("such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
+            throw phrase.unexpected(
+                    "such as 'step " + lastStep + ", NoLostTags: the tags that A stored at v0 are lost'");
         }
         Fields.bounded(phrase, Texts.length(phrase.text()));
         return HarmReader.read(String.valueOf(parts.group(2)), String.valueOf(parts.group(3)));

@@ -106,7 +106,8 @@ public final class Printer {
         int pathWidth = longest(differences, Difference::path);
         int specWidth = longest(differences, Difference::spec);
         List<String> table = differences.stream()
-                .map(d -> "  " + pad(d.path(), pathWidth) + "   spec " + pad(d.spec(), specWidth) + "   impl " + d.impl())
+                .map(d ->
+                        "  " + pad(d.path(), pathWidth) + "   spec " + pad(d.spec(), specWidth) + "   impl " + d.impl())
                 .toList();
         if (table.stream().allMatch(row -> row.length() <= Texts.WIDTH)) {
             table.forEach(this::line);

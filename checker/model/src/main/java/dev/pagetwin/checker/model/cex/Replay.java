@@ -127,18 +127,25 @@ public final class Replay {
         checkResults(cex, run, findings);
         Divergence raw = run.divergence();
         if (raw == null) {
-            findings.add(
-                    prefix + "all steps agree; the file says: " + cex.divergence().summary());
+            findings.add(prefix + "all steps agree; the file says: "
+                    + cex.divergence().summary());
             return;
         }
         Divergence found = Texts.clean(raw);
         Divergence expected = cex.divergence();
-        reportIfDifferent(prefix + "verdict", found.failure().verdict(), expected.failure().verdict(), findings);
+        reportIfDifferent(
+                prefix + "verdict",
+                found.failure().verdict(),
+                expected.failure().verdict(),
+                findings);
         reportIfDifferent(prefix + "step", found.step(), expected.step(), findings);
-        reportIfDifferent(prefix + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
-        int differences = Math.max(found.differences().size(), expected.differences().size());
+        reportIfDifferent(
+                prefix + "breaks", ValueText.text(found.broken()), ValueText.text(expected.broken()), findings);
+        int differences =
+                Math.max(found.differences().size(), expected.differences().size());
         for (int i = 0; i < differences; i++) {
-            reportIfDifferent(prefix + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
+            reportIfDifferent(
+                    prefix + "difference " + (i + 1), difference(found, i), difference(expected, i), findings);
         }
         checkHarm(cex, design, findings);
     }
@@ -200,7 +207,8 @@ public final class Replay {
     }
 
     private void checkMinimality(Counterexample cex, Design design, FailureIdentity keep, List<String> findings) {
-        reportIfDifferent("the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
+        reportIfDifferent(
+                "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
         if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
             return;
         }

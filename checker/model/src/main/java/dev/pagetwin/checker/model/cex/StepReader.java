@@ -139,7 +139,8 @@ public final class StepReader {
         OpKind kind = Ops.named(name.text());
         if (kind == null) {
             String suggestion = name.isEnd() ? null : Suggestion.of(name.text(), OPERATION_NAMES);
-            throw name.unexpected("an operation" + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
+            throw name.unexpected("an operation"
+                    + (suggestion == null ? ", such as " + OPERATION_NAMES.get(0) : ": " + suggestion + "?"));
         }
         return kind;
     }

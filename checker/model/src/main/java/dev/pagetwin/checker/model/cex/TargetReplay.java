@@ -34,7 +34,8 @@ public record TargetReplay(
         Compare effectiveCompare = cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare;
         LiveRun run;
         try {
-            run = LiveRun.boot(bounds, design, effectiveCompare).replaying(cex.allSteps().size());
+            run = LiveRun.boot(bounds, design, effectiveCompare)
+                    .replaying(cex.allSteps().size());
         } catch (NotApplicable reason) {
             return new TargetReplay(null, reason.getMessage(), null);
         }
@@ -55,7 +56,14 @@ public record TargetReplay(
                 failed.failure(),
                 null,
                 Counterexample.found(
-                        cex.id(), cex.design(), cex.preset(), bounds, effectiveCompare, failed, unshrunk, cex.source()));
+                        cex.id(),
+                        cex.design(),
+                        cex.preset(),
+                        bounds,
+                        effectiveCompare,
+                        failed,
+                        unshrunk,
+                        cex.source()));
     }
 
     /**

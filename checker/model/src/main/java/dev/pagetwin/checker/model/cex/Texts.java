@@ -178,7 +178,10 @@ public final class Texts {
     public static Divergence clean(Divergence divergence) {
         List<Difference> differences = divergence.differences().stream()
                 .map(difference -> difference.hidesAmongEqualTags() ? difference.brief() : difference)
-                .map(difference -> new Difference(column(difference.path(), PATH), column(difference.spec(), SIDE), column(difference.impl(), SIDE)))
+                .map(difference -> new Difference(
+                        column(difference.path(), PATH),
+                        column(difference.spec(), SIDE),
+                        column(difference.impl(), SIDE)))
                 .toList();
         return new Divergence(divergence.failure(), divergence.step(), differences, List.copyOf(divergence.broken()));
     }

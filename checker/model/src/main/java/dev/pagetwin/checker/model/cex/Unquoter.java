@@ -37,6 +37,7 @@ final class Unquoter {
 
     /** The index in {@link Fields#NAMES} of the field that should come next. */
     private int nextField;
+
     private int stepsSeen;
 
     private Unquoter(String quote) {

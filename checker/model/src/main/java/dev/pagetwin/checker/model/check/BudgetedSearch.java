@@ -45,6 +45,7 @@ final class BudgetedSearch {
 
     /** Says which kind of random run comes when. */
     private final RunSchedule schedule;
+
     private final RandomSearch search;
     private final boolean testsGivenDesign;
     private final Predicate<RandomSearch.Found> isKnown;
@@ -52,6 +53,7 @@ final class BudgetedSearch {
 
     /** Samples the steps over time, for the HTML report. */
     private final Throughput throughput = new Throughput();
+
     private final long startNanos = System.nanoTime();
 
     /** The user's {@code --steps}, or else the default number. */
@@ -147,7 +149,8 @@ final class BudgetedSearch {
     /** Whether some operation has never run, or some condition has never been met. */
     private boolean hasCoverageGap() {
         List<String> neverReached = CheckReport.neverReached(search.rows(), search.coverage(), testsGivenDesign);
-        return !neverReached.isEmpty() || !search.coverage().conditionsNeverMet().isEmpty();
+        return !neverReached.isEmpty()
+                || !search.coverage().conditionsNeverMet().isEmpty();
     }
 
     /**
@@ -168,7 +171,10 @@ final class BudgetedSearch {
         directed.onUnwanted(this::addKnown);
         // Adding the extra steps gives each extension a seed of its own.
         RandomSearch.Found found = directed.run(
-                context.seed() + extraSteps, Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()), progress(), this::isNew);
+                context.seed() + extraSteps,
+                Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()),
+                progress(),
+                this::isNew);
         search.add(directed);
         return found;
     }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import java.util.function.Function;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -40,6 +39,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -236,13 +236,13 @@ public record ExhaustiveCheck(
         String subject = wanted == null ? Scope.subject(design) : "the seeded bug " + wanted.id();
         boolean complete = rows.stream().allMatch(row -> row.isExhausted() && row.failing() == null);
         int processes = largest(searched, Bounds::mms);
-        String what = specOnly ? "the specification alone" : subject + " against the specification";
+        String tested = specOnly ? "the specification alone" : subject + " against the specification";
         String where = (complete ? "in every state of " : "in some states of ")
                 + Phrases.first(2, searched.stream().map(Preset::name).toList());
         String sizes = (processes == 1 ? "1 process" : processes + " processes") + ", "
                 + Phrases.count(largest(searched, Bounds::pages), "page") + " and "
                 + Phrases.count(largest(searched, Bounds::slots), "swap slot");
-        return what + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
+        return tested + ", " + where + ", with up to " + sizes + describeSituationsReached(rows);
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.PresetSelection;
 import dev.pagetwin.checker.model.explain.Hunt;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.random.BatchWorkers;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RandomSearch;
@@ -32,7 +33,6 @@ import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.NotRepeated;
 import dev.pagetwin.checker.model.twin.UnshrunkFailure;
-import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.model.twin.coverage.Coverage;
 import dev.pagetwin.checker.model.verdict.ModelVerdicts;
 import dev.pagetwin.checker.model.verdict.RunEvidence.KnownFailure;
@@ -82,11 +82,13 @@ public final class RandomCheck {
 
     /** What is compared after each step. */
     private final Compare compare;
+
     private final Settings settings;
     private final RunContext context;
 
     /** The results of the stages so far, which decide the verdict. */
     private final List<TestResult> tests = new ArrayList<>();
+
     private final long startNanos = System.nanoTime();
 
     /** Selects the failures that the search continues past. */
@@ -175,8 +177,8 @@ public final class RandomCheck {
         RandomSearch search = new RandomSearch(schedule, workers());
         boolean isFullSelfTest = userDesign == null && settings.presets().isEmpty();
         RunContext searchContext = stageContext(PERCENT_AFTER_FILES, isFullSelfTest ? PERCENT_BEFORE_SUITE : 100);
-        BudgetedSearch budgeted =
-                new BudgetedSearch(schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
+        BudgetedSearch budgeted = new BudgetedSearch(
+                schedule, search, /* testsGivenDesign= */ userDesign != null, isKnown, searchContext);
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure failure = null;
         if (found != null) {
@@ -221,8 +223,7 @@ public final class RandomCheck {
                 failure,
                 System.nanoTime() - startNanos,
                 context.stop().requested(),
-                searchedEverything ? DesignCoverage.untestedByFullSearch(design)
-                        : design.untested());
+                searchedEverything ? DesignCoverage.untestedByFullSearch(design) : design.untested());
         return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
@@ -370,7 +371,10 @@ public final class RandomCheck {
     private CheckReport.Failure shrink(
             Design failing, Compare comparison, RandomSearch.Found found, Function<Hunt, Counterexample> shrinking) {
         context.progress()
-                .at("shrinking a failure of " + Phrases.count(found.ops().size(), "step"), /* steps= */ 0, /* max= */ 0);
+                .at(
+                        "shrinking a failure of " + Phrases.count(found.ops().size(), "step"),
+                        /* steps= */ 0,
+                        /* max= */ 0);
         try {
             Counterexample cex = shrinking.apply(new Hunt(context.seed(), context.stop()));
             String signature = Failures.signature(found.divergence());

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.check;
 
-import dev.pagetwin.checker.model.code.ClassFiles;
 import com.google.gson.Gson;
 import com.google.gson.JsonParseException;
 import dev.pagetwin.checker.common.host.Digest;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.explore.ExplorationResult;
 import dev.pagetwin.checker.model.explore.Question;

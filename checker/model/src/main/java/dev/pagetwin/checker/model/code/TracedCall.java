@@ -1,10 +1,9 @@
 package dev.pagetwin.checker.model.code;
 
-import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.MmId;
-import java.util.Set;
-
+import dev.pagetwin.spec.state.Va;
 import java.util.List;
+import java.util.Set;
 
 /**
  * One recorded call in the trace of a step. It is either a call of a <em>hook</em>, which is a method of the design
@@ -39,7 +38,6 @@ public record TracedCall(
 
     /** Begins the {@link #place} of a hook that the design inherits from pagetwin. The name of the class follows. */
     public static final String INHERITED = "inherited from ";
-
 
     /**
      * What a call is about. Objects are named by their symbols, such as {@code p0} or {@code s3}.

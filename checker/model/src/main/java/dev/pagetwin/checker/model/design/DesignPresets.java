@@ -147,11 +147,15 @@ public final class DesignPresets {
 
     /** The preset with every operation, and with room for another process and folio. */
     public static Preset widened(Preset preset) {
-        Bounds bounds = withAllTags(preset, /* minGranules= */ 1, /* minData= */ 2).bounds();
+        Bounds bounds =
+                withAllTags(preset, /* minGranules= */ 1, /* minData= */ 2).bounds();
         int folioPages = 1 << bounds.order();
         Bounds wider = bounds.withOffsets(2 * bounds.offsets())
                 .withPages(bounds.pages() + folioPages)
-                .withSizes(Math.min(Bounds.MAX_MMS, bounds.mms() + 1), bounds.vas() + folioPages, bounds.slots() + bounds.devices() * folioPages);
+                .withSizes(
+                        Math.min(Bounds.MAX_MMS, bounds.mms() + 1),
+                        bounds.vas() + folioPages,
+                        bounds.slots() + bounds.devices() * folioPages);
         return new Preset(preset.name(), preset.theme(), wider, Preset.MORE, Set.of());
     }
 
@@ -178,7 +182,11 @@ public final class DesignPresets {
             }
         }
         return new Preset(
-                preset.name(), preset.theme(), withAllTags(fitting, GRANULES, /* minData= */ 1).bounds(), preset.paths(), frozen);
+                preset.name(),
+                preset.theme(),
+                withAllTags(fitting, GRANULES, /* minData= */ 1).bounds(),
+                preset.paths(),
+                frozen);
     }
 
     /** The preset with all 16 tag values, and with at least this many granules and data values. */

@@ -24,16 +24,23 @@ public final class Designs {
             new Entry(TagStorageDesign.V3, "Version 3 of the tag storage reuse patch series."),
             new Entry(Mte2020Design.POSTED, "The 2020 arm64 MTE swap patch series, as first posted."),
             new Entry(Mte2020Design.FLAG_LAST, "The 2020 series, with PG_mte_tagged set after the tags are written."),
-            new Entry(Mte2020Design.FIXED, "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore."),
-            new Entry(Mte2020Design.IMPLICIT, "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE."),
+            new Entry(
+                    Mte2020Design.FIXED,
+                    "The 2020 series, with PG_mte_tagged set last, a tag lock and no second restore."),
+            new Entry(
+                    Mte2020Design.IMPLICIT,
+                    "arm64 MTE as in 6.1.20, which frees the swap slot before it sets the PTE."),
             new Entry(Mte2020Design.CACHED, "arm64 MTE, with tags restored while the page is in the swap cache."),
-            new Entry(Mte2020Design.CACHED_ONLY, "mte-cached without a hook for clean pages dropped from the swap cache."),
+            new Entry(
+                    Mte2020Design.CACHED_ONLY,
+                    "mte-cached without a hook for clean pages dropped from the swap cache."),
             new Entry(AdiDesign.POSTED, "SPARC ADI as merged."),
             new Entry(AdiDesign.CHECK_FIRST, "SPARC ADI as merged, but checking for pins before saving the tags."),
             new Entry(AdiDesign.REPAIRED, "SPARC ADI with the fixes that its review calls for."));
 
     /** All built-in designs. */
-    public static final List<Design> ALL = List.copyOf(ENTRIES.stream().map(Entry::design).toList());
+    public static final List<Design> ALL =
+            List.copyOf(ENTRIES.stream().map(Entry::design).toList());
 
     private Designs() {}
 

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.design;
 
-import dev.pagetwin.impl.path.tagstorage.Storage;
-import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
@@ -11,8 +9,10 @@ import dev.pagetwin.impl.arch.ArchHooks;
 import dev.pagetwin.impl.arch.mte.MteSaveAtUnmap;
 import dev.pagetwin.impl.arch.mte.MteScrubbing;
 import dev.pagetwin.impl.arch.mte.MteSwapTags;
+import dev.pagetwin.impl.arch.tagstorage.TagStorage;
 import dev.pagetwin.impl.path.shared.Core;
 import dev.pagetwin.impl.path.shared.Paths;
+import dev.pagetwin.impl.path.tagstorage.Storage;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.Profile.Device;

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.explain;
 
-import java.util.function.UnaryOperator;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -39,6 +38,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -116,8 +116,10 @@ public final class Hunt {
         }
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
-        Counterexample draft = counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
-        Counterexample described = withHarmAndDescription(draft, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
+        Counterexample draft =
+                counterexample(bug.id(), bug.design().name(), preset, compare, minimised, "seed " + seed);
+        Counterexample described =
+                withHarmAndDescription(draft, bug.design(), preset, Math.max(MIN_STEPS_FOR_HARM, steps));
         return new Detected(bug, steps, namedAfter(bug, described), found.ops());
     }
 
@@ -339,12 +341,17 @@ public final class Hunt {
                 ? List.of()
                 : old.steps().stream().map(Counterexample.Step::op).toList();
         End end = End.of(changed, design, ops);
-        Preset withAllOperations = new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
+        Preset withAllOperations =
+                new Preset(changed.preset(), "counterexample bounds", changed.bounds(), Preset.MORE, Set.of());
         if (end != null) {
             return changed.withEnd(end);
         }
         // The old steps show no harm any more, so search for new ones.
-        return HarmSearch.withHarm(changed, design, withAllOperations, Limit.ofSteps(MIN_STEPS_FOR_HARM).or(stop));
+        return HarmSearch.withHarm(
+                changed,
+                design,
+                withAllOperations,
+                Limit.ofSteps(MIN_STEPS_FOR_HARM).or(stop));
     }
 
     // ---- shared stages
@@ -386,7 +393,9 @@ public final class Hunt {
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
-        UnaryOperator<List<Op>> onlyEnabled = candidate -> candidate.stream().filter(op -> enabled.contains(Preset.letterOf(op))).toList();
+        UnaryOperator<List<Op>> onlyEnabled = candidate -> candidate.stream()
+                .filter(op -> enabled.contains(Preset.letterOf(op)))
+                .toList();
         try {
             return Minimiser.minimise(
                     bounds,

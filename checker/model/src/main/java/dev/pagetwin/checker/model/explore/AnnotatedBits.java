@@ -11,7 +11,7 @@ import java.util.Arrays;
  */
 final class AnnotatedBits extends Bits {
     private static final int INITIAL_CAPACITY = 16;
-    
+
     // The recorded ids in parallel arrays, in the order in which they were written.
     private int[] idOffsets = new int[INITIAL_CAPACITY];
     private int[] idKinds = new int[INITIAL_CAPACITY];

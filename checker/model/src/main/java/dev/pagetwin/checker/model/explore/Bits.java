@@ -12,14 +12,14 @@ class Bits {
 
     /** A shift by this turns a bit offset into a word index. */
     private static final int WORD_SHIFT = 6;
-    
+
     /** Masks the part of a bit offset that lies within its word. */
     private static final int BIT_IN_WORD = WORD - 1;
-    
+
     // Odd multipliers with well-mixed bits, for the hash.
     private static final long LENGTH_MULTIPLIER = 0xD1B54A32D192ED03L;
     private static final long WORD_MULTIPLIER = 0x9E3779B97F4A7C15L;
-    
+
     private long[] words = new long[8];
 
     /** A copy of the last, incomplete word. */

@@ -54,6 +54,7 @@ final class Canonicalizer {
 
     /** The valid orders of the frames, and below of the slots. Empty unless {@link #triesAllPermutations}. */
     private final List<int[]> frameOrders;
+
     private final List<int[]> slotOrders;
 
     /** The current numbering: {@code newIds[kind][oldId]}, for each of the {@link IdKinds}. */
@@ -105,7 +106,8 @@ final class Canonicalizer {
         this.bounds = bounds;
         this.state = state;
         this.mmOrders = Permutations.all(bounds.mms()).toArray(int[][]::new);
-        this.triesAllPermutations = bounds.order() > 0 || bounds.devices() > 1 || !bounds.regions().isEmpty();
+        this.triesAllPermutations =
+                bounds.order() > 0 || bounds.devices() > 1 || !bounds.regions().isEmpty();
         this.frameOrders = triesAllPermutations ? FolioPermutations.frames(bounds) : List.of();
         this.slotOrders = triesAllPermutations ? FolioPermutations.slots(bounds) : List.of();
         // The rows are indexed by IdKinds. The row for address spaces is set for each order that is tried.
@@ -118,7 +120,6 @@ final class Canonicalizer {
         this.mmHashes = new long[bounds.mms()];
         this.slotOf = new int[bounds.pages()];
         this.migrationPartnerOf = new int[bounds.pages()];
-
     }
 
     /**

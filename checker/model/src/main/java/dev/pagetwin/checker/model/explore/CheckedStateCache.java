@@ -25,10 +25,10 @@ final class CheckedStateCache {
     private static final int STATE_LO = 1;
     private static final int KEY_HI = 2;
     private static final int KEY_LO = 3;
-    
+
     /** A worker doubles the table once it has added more states than the capacity divided by this. */
     private static final int GROWTH_DIVISOR = 4;
-    
+
     private final Table shared;
     private long[] entries;
 
@@ -90,7 +90,7 @@ final class CheckedStateCache {
         }
         return offset;
     }
-    
+
     /** The offset of the other entry of the same pair. */
     private static int neighbourOf(int offset) {
         return offset ^ ENTRY_WORDS;

@@ -227,10 +227,7 @@ public final class ContpteTieModel extends TieModel {
         private void emitIfExplained(int action, Snapshot after, Sink sink) {
             for (CoreView view : loadedViews) {
                 ContpteExplainer explainer = new ContpteExplainer(
-                        view.states(),
-                        view.ptes(),
-                        currentStep(action),
-                        step -> sink.count(COUNTERS.indexOf(step)));
+                        view.states(), view.ptes(), currentStep(action), step -> sink.count(COUNTERS.indexOf(step)));
                 if (!explainer.explains(impl.events())) {
                     sink.broken(action, LEAVES_THE_CORE);
                     return;

@@ -3,7 +3,6 @@ package dev.pagetwin.checker.model.explore;
 import dev.pagetwin.checker.model.explore.engine.Sink;
 import dev.pagetwin.checker.model.twin.Oracle;
 import dev.pagetwin.spec.Machine;
-import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.invariant.Invariants;
 import dev.pagetwin.spec.invariant.Liveness;
@@ -14,10 +13,7 @@ import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.preset.Meeting;
 import dev.pagetwin.spec.preset.Preset;
 import dev.pagetwin.spec.preset.Widening;
-import dev.pagetwin.spec.state.Call;
-import dev.pagetwin.spec.state.Folio;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,8 +41,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CoverageCounters {
     private static final int REASONS = Rejection.values().length;
-
-    
 
     // The index at which each group of counters begins.
     private static final int FIRST_MONITOR = Invariants.ALL.size();
@@ -198,9 +192,9 @@ final class CoverageCounters {
             countIf(stateOracle.preconditions(i) > preconditionsBefore[i], i, sink);
         }
         races.count(m, sink);
-        }
-        
-        private static void countIf(boolean met, int counter, Sink sink) {
+    }
+
+    private static void countIf(boolean met, int counter, Sink sink) {
         if (met) {
             sink.count(counter);
         }

@@ -112,7 +112,8 @@ final class DeclaredSymmetry {
         for (int action = 0; action < actionTable.size(); action++) {
             Op op = actionTable.op(action);
             if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
-                byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>()).add(op);
+                byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
+                        .add(op);
             }
         }
         return new ArrayList<>(byKind.values());
@@ -171,7 +172,8 @@ final class DeclaredSymmetry {
         }
         // The machine boots with process 0. To renumber that, it forks a process with the new number, and exits.
         MmId first = MmId.of(0);
-        List<Op> prefix = kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();
+        List<Op> prefix =
+                kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();
         Trace renamed =
                 trace(prefix, ops.stream().map(op -> renamed(op, kind, newIds)).toList());
         boolean stores = false;
@@ -200,12 +202,11 @@ final class DeclaredSymmetry {
             // The first permutation is the identity, which tests nothing.
             return orders.get(orders.size() == 1 ? 0 : 1 + random.nextInt(orders.size() - 1));
         }
-        int count =
-                switch (kind) {
-                    case IdKinds.MM -> bounds.mms();
-                    case IdKinds.PAGE -> bounds.pages();
-                    default -> bounds.slots();
-                };
+        int count = switch (kind) {
+            case IdKinds.MM -> bounds.mms();
+            case IdKinds.PAGE -> bounds.pages();
+            default -> bounds.slots();
+        };
         // Rotate the ids by a random distance.
         int shift = count == 1 ? 0 : 1 + random.nextInt(count - 1);
         return IntStream.range(0, count).map(id -> (id + shift) % count).toArray();

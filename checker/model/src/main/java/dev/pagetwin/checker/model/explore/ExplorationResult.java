@@ -232,7 +232,8 @@ public record ExplorationResult(
         int action = 0;
         for (int kind = 0; kind < opsByKind.size(); kind++) {
             for (Op op : opsByKind.get(kind)) {
-                visitor.visit(Ops.KINDS.get(kind), op, outcome.actions().get(action).taken());
+                visitor.visit(
+                        Ops.KINDS.get(kind), op, outcome.actions().get(action).taken());
                 action++;
             }
         }

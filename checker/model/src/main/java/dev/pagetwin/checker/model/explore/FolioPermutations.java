@@ -29,7 +29,10 @@ final class FolioPermutations {
      * both.
      */
     static List<int[]> frames(Bounds bounds) {
-        return permuteGroups(bounds.pages(), bounds.order(), first -> bounds.regions().isEmpty() ? 0 : tagPageOfGroup(bounds, first));
+        return permuteGroups(
+                bounds.pages(),
+                bounds.order(),
+                first -> bounds.regions().isEmpty() ? 0 : tagPageOfGroup(bounds, first));
     }
 
     /**
@@ -39,14 +42,16 @@ final class FolioPermutations {
         int perDevice = bounds.slots() / bounds.devices();
         int size = 1 << bounds.order();
         return permuteGroups(
-                bounds.slots(), bounds.order(), first -> first % perDevice + size <= perDevice ? first / perDevice : ownClass(first));
+                bounds.slots(),
+                bounds.order(),
+                first -> first % perDevice + size <= perDevice ? first / perDevice : ownClass(first));
     }
 
     /** A class for the group with this first id alone, which therefore never moves. Other classes are not negative. */
     private static int ownClass(int first) {
         return -1 - first;
     }
-    
+
     /** The page that holds all tags of a group, or the group's {@link #ownClass} if no single page does. */
     private static int tagPageOfGroup(Bounds bounds, int first) {
         int last = first + (1 << bounds.order()) - 1;

@@ -46,11 +46,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class MachineDecoder {
     /** The state at boot. A decoded state is built by adding to its maps. */
     private final Machine boot;
+
     private final Bounds bounds;
     private final Mm emptyMm;
 
     /** The width of an id or a length in the encoding. */
     private final int idBits;
+
     private final Bits in = new Bits();
 
     MachineDecoder(Bounds bounds) {
@@ -81,7 +83,8 @@ final class MachineDecoder {
             }
         }
         SharedFile file = file();
-        IdMap<SwapDeviceId, SwapDeviceState> devices = IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]);
+        IdMap<SwapDeviceId, SwapDeviceState> devices =
+                IdMap.of(bounds.deviceIds(), id -> SwapDeviceState.values()[nibble()]);
         return new Machine(bounds, mms, file, folios, pages, slots, new TagStore(savedTags), devices);
     }
 
@@ -135,9 +138,17 @@ final class MachineDecoder {
     private @Nullable Pte pte() {
         return switch (nibble()) {
             case TypeCodes.PTE_NONE -> null;
-            case TypeCodes.PTE_PRESENT -> new Pte.Present(pfn(), prot(), /* tagged= */ flag(), /* dirty= */ flag(), AccessFlag.values()[nibble()], /* waits= */ flag());
+            case TypeCodes.PTE_PRESENT ->
+                new Pte.Present(
+                        pfn(),
+                        prot(),
+                        /* tagged= */ flag(),
+                        /* dirty= */ flag(),
+                        AccessFlag.values()[nibble()],
+                        /* waits= */ flag());
             case TypeCodes.PTE_SWAP -> new Pte.Swap(slot(), /* exclusive= */ flag());
-            case TypeCodes.PTE_MIGRATION -> new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], /* dirty= */ flag());
+            case TypeCodes.PTE_MIGRATION ->
+                new Pte.Migration(pfn(), Pte.Migration.Kind.values()[nibble()], /* dirty= */ flag());
             case TypeCodes.PTE_ZERO -> new Pte.Zero(/* readable= */ flag(), /* tagged= */ flag());
             default -> throw new IllegalStateException("unknown type of PTE");
         };
@@ -146,14 +157,29 @@ final class MachineDecoder {
     /** Reads the call that a process has in progress, which starts with the number of its type. */
     private Call call() {
         return switch (nibble()) {
-            case TypeCodes.CALL_SWAPPING_IN -> new Call.SwappingIn(va(), slot(), /* page= */ flag() ? pfn() : null, /* bypass= */ flag());
-            case TypeCodes.CALL_RESERVING -> new Call.Reserving(va(), /* page= */ pfn(), /* next= */ pfn(), /* tries= */ nibble(), /* allocating= */ flag());
-            case TypeCodes.CALL_PROTECTING -> new Call.Protecting(/* next= */ va(), /* last= */ va(), /* clearing= */ flag(), /* sawUntagged= */ flag());
-            case TypeCodes.CALL_MOVING -> new Call.Moving(/* from= */ va(), /* len= */ number(), /* to= */ va(), /* size= */ number(), /* next= */ flag() ? va() : null, /* back= */ flag());
+            case TypeCodes.CALL_SWAPPING_IN ->
+                new Call.SwappingIn(va(), slot(), /* page= */ flag() ? pfn() : null, /* bypass= */ flag());
+            case TypeCodes.CALL_RESERVING ->
+                new Call.Reserving(
+                        va(), /* page= */ pfn(), /* next= */ pfn(), /* tries= */ nibble(), /* allocating= */ flag());
+            case TypeCodes.CALL_PROTECTING ->
+                new Call.Protecting(
+                        /* next= */ va(), /* last= */ va(), /* clearing= */ flag(), /* sawUntagged= */ flag());
+            case TypeCodes.CALL_MOVING ->
+                new Call.Moving(
+                        /* from= */ va(),
+                        /* len= */ number(),
+                        /* to= */ va(),
+                        /* size= */ number(),
+                        /* next= */ flag() ? va() : null,
+                        /* back= */ flag());
             case TypeCodes.CALL_FORKING -> new Call.Forking(MmId.of(number()), va());
-            case TypeCodes.CALL_ZAPPING -> new Call.Zapping(/* first= */ va(), /* last= */ va(), ZapReason.values()[nibble()]);
-            case TypeCodes.CALL_COLLAPSING -> new Call.Collapsing(va(), /* order= */ nibble(), pfn(), /* copied= */ flag());
-            case TypeCodes.CALL_COPYING -> new Call.Copying(va(), /* from= */ pfn(), /* to= */ pfn(), /* unshare= */ flag());
+            case TypeCodes.CALL_ZAPPING ->
+                new Call.Zapping(/* first= */ va(), /* last= */ va(), ZapReason.values()[nibble()]);
+            case TypeCodes.CALL_COLLAPSING ->
+                new Call.Collapsing(va(), /* order= */ nibble(), pfn(), /* copied= */ flag());
+            case TypeCodes.CALL_COPYING ->
+                new Call.Copying(va(), /* from= */ pfn(), /* to= */ pfn(), /* unshare= */ flag());
             case TypeCodes.CALL_POKING -> new Call.Poking(pfn());
             case TypeCodes.CALL_INSTALLING -> new Call.Installing(va(), slot(), pfn());
             default -> throw new IllegalStateException("unknown type of call");
@@ -173,7 +199,12 @@ final class MachineDecoder {
     }
 
     private Page page() {
-        return new Page(/* data= */ nibble(), tags(), TagState.values()[nibble()], /* exclusive= */ flag(), /* reserved= */ flag());
+        return new Page(
+                /* data= */ nibble(),
+                tags(),
+                TagState.values()[nibble()],
+                /* exclusive= */ flag(),
+                /* reserved= */ flag());
     }
 
     private Content content() {

@@ -98,7 +98,10 @@ abstract class MachineExpander implements Expander {
      * such an action again as variants, in which a later allocation is the first to fail.
      */
     final @Nullable SavesTags failingSave(int action) {
-        return actionTable.op(action) instanceof SavesTags save && save.tagalloc().injects() ? save : null;
+        return actionTable.op(action) instanceof SavesTags save
+                        && save.tagalloc().injects()
+                ? save
+                : null;
     }
 
     /** The progress check of the loaded state; null if it passes. */

@@ -69,6 +69,7 @@ final class PairExpander extends MachineExpander {
 
     /** The checker's view of {@link #kernel}, through which steps are run and states are read. */
     private final Implementation impl;
+
     private final QuickChecks quick;
     private final StepChecker checker;
 
@@ -122,7 +123,11 @@ final class PairExpander extends MachineExpander {
 
     /** @param storedIds the {@link IdKinds} that a design with declared symmetry stores, or null if it declares none */
     PairExpander(
-            Question question, ActionTable actionTable, Design design, @Nullable BitSet storedIds, CheckedStateCache checkedStates) {
+            Question question,
+            ActionTable actionTable,
+            Design design,
+            @Nullable BitSet storedIds,
+            CheckedStateCache checkedStates) {
         super(question, actionTable, checkedStates);
 
         Bounds bounds = question.preset().bounds();

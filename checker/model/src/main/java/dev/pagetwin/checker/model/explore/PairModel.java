@@ -94,7 +94,8 @@ public final class PairModel implements Model {
     private MachineExpander newExpander() {
         return question.design() == null
                 ? new SpecExpander(question, actionTable, checkedStates.forAnotherWorker())
-                : new PairExpander(question, actionTable, question.design(), storedIds, checkedStates.forAnotherWorker());
+                : new PairExpander(
+                        question, actionTable, question.design(), storedIds, checkedStates.forAnotherWorker());
     }
 
     /** The operation that an action stands for. */

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.explore;
 
-import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import java.util.BitSet;

@@ -125,7 +125,8 @@ public final class Watchdog {
         List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
         Collections.reverse(frames);
         Stay previous = stays.get(thread);
-        List<StackTraceElement> unchangedFrames = previous == null ? List.of() : commonPrefix(previous.frames(), frames);
+        List<StackTraceElement> unchangedFrames =
+                previous == null ? List.of() : commonPrefix(previous.frames(), frames);
         StackTraceElement loop = innermostOfImplementation(unchangedFrames);
         if (previous == null || previous.work() != work || loop == null) {
             // The thread has moved on, so its time starts again.

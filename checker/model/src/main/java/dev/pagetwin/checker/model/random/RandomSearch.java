@@ -41,10 +41,12 @@ public final class RandomSearch {
 
     /** The totals so far, by the name of the preset. */
     private final Map<String, PresetRow> rows = new LinkedHashMap<>();
+
     private Consumer<Found> onUnwanted = failure -> {};
 
     /** The number of runs so far, which is also the number of the next run. */
     private long runs;
+
     private int failedReplays;
 
     /** A failing run before shrinking: its machine, its steps, and how the design diverged from the specification. */

@@ -114,7 +114,8 @@ public final class RunSchedule {
      * @throws BadInput if the preset does not apply to the design
      */
     static RunSchedule ofExactly(Design design, Compare compare, Preset preset) {
-        return new RunSchedule(design, compare, List.of(preset), List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
+        return new RunSchedule(
+                design, compare, List.of(preset), List.of(), /* usesPresetsAsGiven= */ true, /* isFullSearch= */ false);
     }
 
     /** Plans a full search, but takes only the presets and seeded bugs whose preset is relevant to the design. */
@@ -172,10 +173,10 @@ public final class RunSchedule {
                 .map(preset -> new RunStart(preset, List.of(), variants.apply(preset)))
                 .toList();
         this.replayStarts = RunStart.ofSeededBugs(design, bugRuns, variants);
-        this.shortRunPlanner = new ShortRunPlanner(design, compare, cpuChooser, freshStarts, replayStarts, variants, isFullSearch);
+        this.shortRunPlanner =
+                new ShortRunPlanner(design, compare, cpuChooser, freshStarts, replayStarts, variants, isFullSearch);
         this.stressLaps = new StressLaps(design, /* isEnabled= */ isFullSearch);
         this.exhaustiveRuns = isFullSearch ? ExhaustiveRun.all(design) : List.of();
-
     }
 
     /** A schedule for the same design, without seeded bugs' runs and stress runs. */
@@ -333,7 +334,9 @@ public final class RunSchedule {
     private PlannedRun stressRun(long turn, long seed) {
         StressSize size = stressLaps.sizeOfRun(turn);
         // The first lap keeps the preset's own CPU model, which is the strictest.
-        Preset preset = turn < stressLaps.runsPerLap() ? size.preset() : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
+        Preset preset = turn < stressLaps.runsPerLap()
+                ? size.preset()
+                : cpuChooser.onRandomCpu(size.preset(), RandomNumbers.of(~seed));
         return new PlannedRun(
                 PlannedRun.Origin.STRESS,
                 design,
@@ -348,7 +351,9 @@ public final class RunSchedule {
     /** The budget of a default {@code check}, in steps. */
     public long defaultSteps() {
         return randomSteps()
-                + exhaustiveRuns.stream().mapToLong(ExhaustiveRun::expectedSteps).sum();
+                + exhaustiveRuns.stream()
+                        .mapToLong(ExhaustiveRun::expectedSteps)
+                        .sum();
     }
 
     /** The part of the default budget that is not for exhaustive runs. */
@@ -379,7 +384,8 @@ public final class RunSchedule {
         if (stressRuns < stressLaps.runsPerLap()) {
             return "only " + stressRuns + " of " + stressLaps.runsPerLap() + " machines, since the search was short";
         }
-        return Phrases.count(stressRuns, "run") + " on " + stressLaps.runsPerLap() + " machines, " + StressSize.describe(stressLaps.lap(0));
+        return Phrases.count(stressRuns, "run") + " on " + stressLaps.runsPerLap() + " machines, "
+                + StressSize.describe(stressLaps.lap(0));
     }
 
     /** Says, for the report, which cases a search of so many runs has tested exhaustively. */

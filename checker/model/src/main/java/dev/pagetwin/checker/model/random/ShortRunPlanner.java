@@ -67,7 +67,14 @@ final class ShortRunPlanner {
      * @param variants gives the variations of a preset, such as other page sizes
      * @param isFullSearch whether all sources are used, or only fresh runs
      */
-    ShortRunPlanner(Design design, Compare compare, CpuChooser cpuChooser, List<RunStart> freshStarts, List<RunStart> replayStarts, Function<Preset, List<Preset>> variants, boolean isFullSearch) {
+    ShortRunPlanner(
+            Design design,
+            Compare compare,
+            CpuChooser cpuChooser,
+            List<RunStart> freshStarts,
+            List<RunStart> replayStarts,
+            Function<Preset, List<Preset>> variants,
+            boolean isFullSearch) {
         this.design = design;
         this.compare = compare;
         this.cpuChooser = cpuChooser;

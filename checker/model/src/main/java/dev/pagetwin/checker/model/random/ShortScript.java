@@ -13,7 +13,8 @@ import java.util.function.Supplier;
  *
  * @param original gives the steps that this run mutates; none for a run from boot
  */
-public record ShortScript(Supplier<Generator> generator, Supplier<List<Op>> original, long seed, boolean testsRejections)
+public record ShortScript(
+        Supplier<Generator> generator, Supplier<List<Op>> original, long seed, boolean testsRejections)
         implements Consumer<LiveRun> {
     @Override
     public void accept(LiveRun run) {

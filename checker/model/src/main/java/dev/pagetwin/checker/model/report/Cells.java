@@ -1,26 +1,26 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
 import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.FolioLock;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Destination;
 import dev.pagetwin.spec.state.FileEntry;
 import dev.pagetwin.spec.state.Folio;
+import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Mm;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.PinnedPage;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -173,7 +173,8 @@ final class Cells {
             return "-> the zero page " + ValueText.text(zero.prot()) + (zero.tagged() ? " tagged" : "");
         }
         if (pte instanceof Pte.Migration migration) {
-            return "-> " + migration.page() + " migrating" + migrationAccessText(migration) + (migration.dirty() ? " dirty" : "");
+            return "-> " + migration.page() + " migrating" + migrationAccessText(migration)
+                    + (migration.dirty() ? " dirty" : "");
         }
         if (pte instanceof Pte.Swap swapped) {
             return "-> swap " + swapped.slot() + (swapped.exclusive() ? " exclusive" : "");

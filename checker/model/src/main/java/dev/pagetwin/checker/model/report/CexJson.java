@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.Difference;
 import com.google.gson.annotations.SerializedName;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.text.ValueText;
 import java.util.List;
@@ -72,10 +72,7 @@ public record CexJson(
 
     /** The failure: its kind, its step, the properties that it breaks, and the fields that differ. */
     record DivergenceJson(
-            @SerializedName("class") String failure,
-            int step,
-            List<String> breaks,
-            List<DifferenceJson> differences) {
+            @SerializedName("class") String failure, int step, List<String> breaks, List<DifferenceJson> differences) {
         static DivergenceJson of(Divergence divergence) {
             return new DivergenceJson(
                     ValueText.text(divergence.failure()),

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.common.report.Colours;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
@@ -96,10 +96,12 @@ public final class CexText {
         List<String> broken = divergence.broken();
         if (!broken.isEmpty()) {
             String sentence = sentences.get(broken.get(0));
-            lines.addAll(wrapWithHangingIndent(step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
+            lines.addAll(wrapWithHangingIndent(
+                    step + " breaks " + broken.get(0) + (sentence == null ? "" : ": " + sentence)));
         }
         if (broken.size() > 1) {
-            lines.addAll(wrapWithHangingIndent("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
+            lines.addAll(
+                    wrapWithHangingIndent("it also breaks " + String.join(", ", broken.subList(1, broken.size()))));
         }
     }
 

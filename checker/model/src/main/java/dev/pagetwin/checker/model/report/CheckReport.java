@@ -224,12 +224,15 @@ public record CheckReport(
         if (ofDesign) {
             return requiredOfDesign(neverRan, presets);
         }
-        return ranAllPresets ? Stream.concat(neverRan.stream(), neverMet(coverage)).toList() : neverRan;
+        return ranAllPresets
+                ? Stream.concat(neverRan.stream(), neverMet(coverage)).toList()
+                : neverRan;
     }
 
     private static boolean includesAllPresets(List<PresetRow> presets) {
         Set<String> names = presets.stream().map(PresetRow::preset).collect(Collectors.toSet());
-        return names.containsAll(Presets.forRandomTests().stream().map(Preset::name).toList());
+        return names.containsAll(
+                Presets.forRandomTests().stream().map(Preset::name).toList());
     }
 
     /** The operations that never ran. Unless all presets have run, only those count that one of them enables. */
@@ -244,7 +247,8 @@ public record CheckReport(
 
     /** Keeps the operations that any correct design must reach in these presets, whatever it chooses to do. */
     private static List<String> requiredOfDesign(List<String> operations, List<PresetRow> presets) {
-        List<PresetRow> reliable = presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
+        List<PresetRow> reliable =
+                presets.stream().filter(CheckReport::reachesAllItsOperations).toList();
         Set<String> required = enabledOperations(reliable.isEmpty() ? presets : reliable);
         return operations.stream()
                 .filter(name -> required.contains(name) && !Refinement.mayNeverRun(name))

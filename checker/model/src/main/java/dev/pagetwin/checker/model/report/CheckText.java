@@ -43,7 +43,9 @@ public final class CheckText {
         }
         scope.add(Heading.NOT_TESTED, Scope.LINUX);
         if (!report.neverPossible().isEmpty()) {
-            scope.add(Heading.NOT_TESTED, "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, report.neverPossible()));
+            scope.add(
+                    Heading.NOT_TESTED,
+                    "operations that never ran: " + Phrases.first(OPERATIONS_NAMED, report.neverPossible()));
         }
         return scope;
     }

@@ -35,7 +35,9 @@ final class ContpteLanes {
                 List<Va> block = bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.cont()));
                 Va start = block.get(0);
                 Va end = block.get(block.size() - 1);
-                blocks.put(LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end), describeContBits(frame, mm, block));
+                blocks.put(
+                        LaneKind.CONTPTE.named(range(mm, start, end) + " contpte", start, end),
+                        describeContBits(frame, mm, block));
             }
         }
         return blocks;

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.StatePath;
-import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.DesignProbe;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.StatePath;
 import dev.pagetwin.spec.Checks;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.MmuRule;
@@ -110,7 +110,8 @@ final class DesignEvidence {
                 .filter(candidate -> failure.broken().contains(candidate.name()))
                 .findFirst()
                 .orElse(null);
-        boolean hasStatesAroundFailure = recording.firstStep() < failure.step() && recording.lastStep() == failure.step();
+        boolean hasStatesAroundFailure =
+                recording.firstStep() < failure.step() && recording.lastStep() == failure.step();
         if (monitor == null || !hasStatesAroundFailure) {
             return Optional.empty();
         }
@@ -192,7 +193,8 @@ final class DesignEvidence {
 
     /** Whether something is never freed. */
     static boolean isLeak(Divergence failure) {
-        return failure.differences().stream().anyMatch(difference -> difference.place().isLeak());
+        return failure.differences().stream()
+                .anyMatch(difference -> difference.place().isLeak());
     }
 
     /**
@@ -206,8 +208,8 @@ final class DesignEvidence {
                 for (int i = services.size() - 1; i >= 0; i--) {
                     TracedCall service = services.get(i);
                     if (service.byUser() && writesTo(service, difference.place())) {
-                        return Optional.of("last write to " + objectAt(difference.place()) + ": " + placeAndName(service) + ", "
-                                + when(hook));
+                        return Optional.of("last write to " + objectAt(difference.place()) + ": "
+                                + placeAndName(service) + ", " + when(hook));
                     }
                 }
             }
@@ -260,8 +262,7 @@ final class DesignEvidence {
             if (hook.step >= failure.step() || isGivenWrongSlot(hook)) {
                 return hook.call.changes().stream()
                         .limit(FIELD_WRITES_SHOWN)
-                        .map(change -> "write of " + change.field() + ": " + placeOf(hook, change) + ", "
-                                + when(hook))
+                        .map(change -> "write of " + change.field() + ": " + placeOf(hook, change) + ", " + when(hook))
                         .toList();
             }
         }

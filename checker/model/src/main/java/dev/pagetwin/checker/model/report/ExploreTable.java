@@ -21,6 +21,7 @@ public final class ExploreTable {
     /** The header and the rows of the presets that have been explored. */
     private final StringBuilder finished =
             new StringBuilder(line("features", "bounds", "states", "transitions", "depth", "together", "result"));
+
     private final Set<String> explored = new HashSet<>();
     private final boolean strict;
 

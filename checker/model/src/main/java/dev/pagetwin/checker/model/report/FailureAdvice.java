@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.design.SuiteDesigns;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Compare;
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.compound.Bulk;
@@ -73,7 +73,8 @@ public final class FailureAdvice {
      * @param design null if it is not at hand
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
-        String command = launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + shellQuoted(file);
+        String command =
+                launcher() + " " + (design == null ? "replay" : design.replayCommand()) + " " + shellQuoted(file);
         List<String> arguments = design == null ? List.of() : loadArguments(design);
         if (!arguments.isEmpty()) {
             String options = arguments.stream().map(FailureAdvice::shellQuoted).collect(Collectors.joining(" "));
@@ -92,7 +93,8 @@ public final class FailureAdvice {
         if (!isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
-        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design " + shellQuoted(design.name());
+        return command + (cex.compare() == Compare.STATE ? " --strict" : "") + " --design "
+                + shellQuoted(design.name());
     }
 
     /**

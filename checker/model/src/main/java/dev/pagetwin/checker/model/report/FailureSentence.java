@@ -1,20 +1,20 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.twin.CrashPlace;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.checker.model.twin.text.ValueText;
-import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.cex.Counterexample;
+import dev.pagetwin.checker.model.twin.CrashPlace;
 import dev.pagetwin.checker.model.twin.Difference;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.twin.harm.Stores;
 import dev.pagetwin.checker.model.twin.harm.Stores.Kind;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.access.Ldg;
 import dev.pagetwin.spec.op.access.Load;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.MmId;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -22,7 +22,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". Every report of a failure begins with this sentence. The first of these that applies is used:
+ * Says in one sentence what a failure means for the program, such as "process A reads tag 0 at v0, but stored 1". Every
+ * report of a failure begins with this sentence. The first of these that applies is used:
  *
  * <ol>
  *   <li>The failing step is a read, and has returned a wrong value.
@@ -94,7 +95,8 @@ public final class FailureSentence {
         }
         if (op instanceof Load load) {
             boolean isOwn = stores.has(Kind.DATA, load.mm(), load.va(), expected.value());
-            return describeRead(load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), isOwn);
+            return describeRead(
+                    load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), isOwn);
         }
         return null;
     }
@@ -134,7 +136,8 @@ public final class FailureSentence {
         List<Difference> pages = differences.stream()
                 .filter(difference -> difference.place().isFieldOfPage(field))
                 .toList();
-        boolean mappingDiffers = differences.stream().anyMatch(difference -> difference.place().process() != null);
+        boolean mappingDiffers =
+                differences.stream().anyMatch(difference -> difference.place().process() != null);
         return pages.size() == 1 && !mappingDiffers ? pages.get(0) : null;
     }
 

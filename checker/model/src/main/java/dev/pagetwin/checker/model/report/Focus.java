@@ -1,16 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.spec.op.compound.Raced;
-import dev.pagetwin.spec.op.compound.PteRace;
-import java.util.Collection;
-import dev.pagetwin.spec.state.Offset;
-import dev.pagetwin.spec.state.SlotId;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.checker.model.code.FieldChange;
-import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.cex.OpText;
+import dev.pagetwin.checker.model.code.CallTracer;
+import dev.pagetwin.checker.model.code.FieldChange;
 import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -20,7 +12,15 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.op.compound.PteRace;
+import dev.pagetwin.spec.op.compound.Raced;
+import dev.pagetwin.spec.state.Id;
+import dev.pagetwin.spec.state.Offset;
+import dev.pagetwin.spec.state.Pfn;
+import dev.pagetwin.spec.state.SlotId;
+import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -92,7 +92,11 @@ public record Focus(List<String> ids, List<Integer> steps) {
      */
     private static List<String> idsInKeys(String description, Bounds bounds) {
         String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
-        return NUMBER_IN_KEY.matcher(description).results().map(key -> prefix + key.group()).toList();
+        return NUMBER_IN_KEY
+                .matcher(description)
+                .results()
+                .map(key -> prefix + key.group())
+                .toList();
     }
 
     private static IntStream stepsBackwardsFrom(int lastStep) {

@@ -40,6 +40,7 @@ public final class HookText {
 
     /** The most calls that {@link #addQueries} lists. */
     private static final int QUERIES_SHOWN = 2;
+
     private static final String INDENT = "  ";
 
     /** The pages, slots and other objects that the failure is about. Calls on those are preferred. */
@@ -104,7 +105,8 @@ public final class HookText {
                 .filter(hook -> !hook.isMissing() || (showsMissing && hook.returnsNothing()))
                 .filter(hook -> failing || !isRoutine(hook))
                 .toList();
-        text.addAbridged(/* nested= */ false, hooks, hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook)));
+        text.addAbridged(
+                /* nested= */ false, hooks, hook -> text.addHook(hook, /* withServices= */ !onlyReadsPtes(hook)));
         text.addQueries(step.queries());
         return text.rows;
     }
@@ -143,7 +145,8 @@ public final class HookText {
     private void addQueries(List<TracedCall> queries) {
         List<TracedCall> shown = Stream.concat(
                         queries.stream().filter(TracedCall::threw),
-                        queries.stream().filter(query -> focus.isAbout(query.operands().symbols())))
+                        queries.stream()
+                                .filter(query -> focus.isAbout(query.operands().symbols())))
                 .distinct()
                 .limit(QUERIES_SHOWN)
                 .toList();
@@ -184,7 +187,9 @@ public final class HookText {
     private void addAbridged(boolean nested, List<TracedCall> calls, Consumer<TracedCall> addCall) {
         Map<List<String>, List<Integer>> roundsByLoop = new HashMap<>();
         for (int i = 0; i < calls.size(); i++) {
-            roundsByLoop.computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>()).add(i);
+            roundsByLoop
+                    .computeIfAbsent(callSites(calls.get(i)), key -> new ArrayList<>())
+                    .add(i);
         }
         Set<Integer> shown = new TreeSet<>();
         for (List<Integer> rounds : roundsByLoop.values()) {
@@ -208,7 +213,8 @@ public final class HookText {
         int roomBetween = MAX_ROUNDS_SHOWN - shown.size();
         rounds.stream()
                 .skip(1)
-                .filter(i -> isShortLoop || focus.isAbout(calls.get(i).operands().symbols()))
+                .filter(i ->
+                        isShortLoop || focus.isAbout(calls.get(i).operands().symbols()))
                 .limit(roomBetween)
                 .forEach(shown::add);
         return shown;

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.stream.Stream;
-import java.util.List;
 import dev.pagetwin.spec.state.Id;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The type of object that a timeline follows. */
 public enum LaneKind {

@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.HashSet;
-import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.report.Lane.Attribute;
 import dev.pagetwin.checker.model.report.Lane.Change;
+import dev.pagetwin.spec.state.SlotId;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,8 @@ public final class Lanes {
             List<Attribute> attributes = new ArrayList<>();
             for (int i = 0; i < spec.size(); i++) {
                 String specified = spec.get(i);
-                attributes.add(new Attribute(specified, impl == null || impl.get(i).equals(specified) ? null : impl.get(i)));
+                attributes.add(
+                        new Attribute(specified, impl == null || impl.get(i).equals(specified) ? null : impl.get(i)));
             }
             return attributes;
         }
@@ -133,7 +134,9 @@ public final class Lanes {
                 BothSides before = latest.getOrDefault(object, now);
                 if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
                     Change change = new Change(frame.step(), before.attributes(), now.attributes());
-                    changesByObject.computeIfAbsent(object, key -> new ArrayList<>()).add(change);
+                    changesByObject
+                            .computeIfAbsent(object, key -> new ArrayList<>())
+                            .add(change);
                 }
                 if (now.differ()) {
                     everDiffering.add(object);
@@ -174,8 +177,7 @@ public final class Lanes {
 
     private static Map<LaneKind.Key, BothSides> contpteBlocks(RecordedRun.Frame frame) {
         Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteLanes.blocks(frame)
-                .forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), null)));
+        ContpteLanes.blocks(frame).forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), null)));
         return objects;
     }
 }

@@ -9,7 +9,6 @@ import dev.pagetwin.checker.model.twin.Divergence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.IntStream;
 
 /**
  * Says at which line of a counterexample file a result belongs. SARIF reports need that, so that a code review tool can
@@ -27,7 +26,8 @@ public final class Locations {
         List<TestResult.Step> trace = new ArrayList<>();
         for (int i = 0; i < cex.steps().size(); i++) {
             Counterexample.Step step = cex.steps().get(i);
-            String text = "step " + (i + 1) + ": " + OpText.of(step.op()) + " = " + step.result().text();
+            String text = "step " + (i + 1) + ": " + OpText.of(step.op()) + " = "
+                    + step.result().text();
             trace.add(new TestResult.Step(firstStepLine + i, text));
         }
         return new TestResult.Location(file, failureLine, rule(cex.divergence()), trace);

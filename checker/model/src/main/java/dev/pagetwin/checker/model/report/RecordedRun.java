@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.ReplayCost;
+import dev.pagetwin.checker.model.code.CallTracer;
 import dev.pagetwin.checker.model.code.TracedStep;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
+import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.text.RunLengths;
-import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

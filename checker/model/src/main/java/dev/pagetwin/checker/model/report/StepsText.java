@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.HashSet;
-import java.util.Set;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.common.text.Wrap;
 import dev.pagetwin.checker.model.cex.Counterexample;
@@ -13,8 +11,9 @@ import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.op.catalog.Ops;
 import dev.pagetwin.spec.state.Id;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.stream.Collectors;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -182,7 +181,8 @@ public final class StepsText {
     /** Adds a clause such as "v0, v1 are virtual pages" if any id of this kind is used. */
     private static void explain(
             List<String> clauses, Set<Id> used, List<? extends Id> idsOfKind, String singular, String plural) {
-        List<String> symbols = idsOfKind.stream().filter(used::contains).map(Id::symbol).toList();
+        List<String> symbols =
+                idsOfKind.stream().filter(used::contains).map(Id::symbol).toList();
         if (!symbols.isEmpty()) {
             clauses.add(String.join(", ", symbols) + (symbols.size() == 1 ? " is " + singular : " are " + plural));
         }

@@ -1,26 +1,26 @@
 package dev.pagetwin.checker.model.report;
 
-import java.util.ArrayList;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.checker.model.guard.StepListener;
-import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.CallTracer;
+import dev.pagetwin.checker.model.code.TracedCall;
 import dev.pagetwin.checker.model.code.TracedStep;
+import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
 import dev.pagetwin.checker.model.twin.FailureClass;
-import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
 import dev.pagetwin.checker.model.twin.Stall;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
 import dev.pagetwin.impl.Geometry;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -90,7 +90,9 @@ final class TracedTwin {
      * them.
      */
     List<RecordedRun.LaterStep> repeatProgressCheck() {
-        Stall stall = tracer != null && hasFailedProgressCheck() ? twin.implementation().stall() : null;
+        Stall stall = tracer != null && hasFailedProgressCheck()
+                ? twin.implementation().stall()
+                : null;
         if (stall == null) {
             return List.of();
         }

@@ -48,7 +48,8 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
             List<Outcome> orders = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), step));
             // A store has hit a contpte block while the step was unfolding it. The dirty bit may then have spread to
             // other PTEs of the block.
-            boolean storedDuringUnfold = hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && wasFolded(access, impl.events());
+            boolean storedDuringUnfold =
+                    hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && wasFolded(access, impl.events());
             if (storedDuringUnfold) {
                 orders.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
             }

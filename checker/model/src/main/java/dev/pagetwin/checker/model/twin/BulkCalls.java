@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
 import dev.pagetwin.impl.ResultCode;

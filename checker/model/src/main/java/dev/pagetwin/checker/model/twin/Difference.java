@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.twin;
 
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
 import java.util.LinkedHashSet;
-import java.util.Set;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Set;
 import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apiguardian.api.API;
 
 /**
@@ -76,7 +76,6 @@ public record Difference(StatePath place, String spec, String impl) {
         return IntStream.range(0, found.length())
                 .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
     }
-
 
     /** Reduces two long tag strings to the first differing granule and a count. Other values are unchanged. */
     public Difference brief() {

@@ -34,10 +34,12 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
      */
     static Divergence thrown(int step, Throwable e, List<String> broken) {
         if (e instanceof RepError) {
-            Difference inconsistency = new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
+            Difference inconsistency =
+                    new Difference(StatePath.named("representation"), "consistent", String.valueOf(e.getMessage()));
             return new Divergence(FailureClass.REPRESENTATION, step, List.of(inconsistency), broken);
         }
-        List<Difference> differences = new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", Thrown.text(e))));
+        List<Difference> differences =
+                new ArrayList<>(List.of(new Difference(StatePath.EXCEPTION, "none", Thrown.text(e))));
         LockRules.Violation violation = LockRules.Violation.in(e);
         if (violation != null) {
             for (String order : violation.earlier()) {
@@ -49,8 +51,7 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
 
     /** Whether user space reads a non-zero tag or value that is stale or belongs to another owner. */
     public boolean leaksInformation() {
-        return broken.contains("NoStaleTags")
-                || differences.stream().anyMatch(Difference::isWrongNonZeroRead);
+        return broken.contains("NoStaleTags") || differences.stream().anyMatch(Difference::isWrongNonZeroRead);
     }
 
     /** Formats the differences as an indented tree, printing common path prefixes once. */

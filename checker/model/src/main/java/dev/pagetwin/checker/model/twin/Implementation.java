@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.StepGuard;
-import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.checker.model.guard.BusyLock;
-import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.guard.HangDetector;
+import dev.pagetwin.checker.model.guard.StepGuard;
+import dev.pagetwin.checker.model.guard.StepListener;
+import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.state.RaceWindows;
 import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import dev.pagetwin.checker.model.twin.state.ReportedMachine;
-import dev.pagetwin.checker.model.guard.StepListener;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.impl.bulk.FastLoop;

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.steps.Goal;
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.guard.Watchdog;
-import dev.pagetwin.checker.common.stop.Unsupported;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -11,7 +11,6 @@ import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.steps.Remaining;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.twin.steps.Remaining;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -247,8 +247,9 @@ public final class LivenessCheck<S extends Object> {
 
     /** The steps from the checked state to this one, as in " after munmap, zap". */
     private String describeStepsTo(Visit<S> end) {
-        List<String> names =
-                stepsTo(end, /* next= */ null).stream().map(step -> Ops.kindOf(step).name()).toList();
+        List<String> names = stepsTo(end, /* next= */ null).stream()
+                .map(step -> Ops.kindOf(step).name())
+                .toList();
         return names.isEmpty() ? "" : " after " + String.join(", ", names);
     }
 

@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.state.Abstraction;
-import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.EventLog;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;

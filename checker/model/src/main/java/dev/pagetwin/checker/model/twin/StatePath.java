@@ -1,13 +1,13 @@
 package dev.pagetwin.checker.model.twin;
 
-import java.util.stream.Collectors;
-import java.util.Set;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
+import java.util.Set;
 import java.util.regex.Matcher;
-import org.checkerframework.checker.nullness.qual.Nullable;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apiguardian.api.API;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The place of a {@link Difference}: the way from the top of the state down to one field. The path that is printed as
@@ -63,9 +63,10 @@ public record StatePath(List<Part> parts) {
         List<Part> parts = new ArrayList<>();
         for (String part : text.split(SEPARATOR, -1)) {
             Matcher entry = LABEL_AND_KEY.matcher(part);
-            parts.add(entry.matches()
-                    ? new Part(String.valueOf(entry.group(1)), String.valueOf(entry.group(2)))
-                    : new Part(part, ""));
+            parts.add(
+                    entry.matches()
+                            ? new Part(String.valueOf(entry.group(1)), String.valueOf(entry.group(2)))
+                            : new Part(part, ""));
         }
         return new StatePath(parts);
     }
@@ -126,7 +127,8 @@ public record StatePath(List<Part> parts) {
     public boolean mentions(String symbol) {
         // The label of a stalled call names its process and page.
         return parts.stream()
-                .anyMatch(part -> part.key().equals(symbol) || List.of(part.label().split(" ")).contains(symbol));
+                .anyMatch(part -> part.key().equals(symbol)
+                        || List.of(part.label().split(" ")).contains(symbol));
     }
 
     /** The path with {@code n} for each number, which is the same whichever page or slot shows a failure. */

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.twin;
 
+import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.guard.HangDetector;
 import dev.pagetwin.checker.model.guard.LockRules;
 import dev.pagetwin.checker.model.guard.LostMemory;
 import dev.pagetwin.checker.model.guard.Thrown;
-import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.model.twin.Implementation.Observed;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.RepError;
@@ -127,7 +127,8 @@ public final class StepChecker {
         }
 
         boolean mustBeEqual = !compare.refines();
-        if (!broken.isEmpty() || (mustBeEqual && !differences(allowed, answer, after).isEmpty())) {
+        if (!broken.isEmpty()
+                || (mustBeEqual && !differences(allowed, answer, after).isEmpty())) {
             return JudgedStep.failed(
                     allowed.outcome(), Divergence.of(number, differences(allowed, answer, after), broken));
         }

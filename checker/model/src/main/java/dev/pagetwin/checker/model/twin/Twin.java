@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.guard.Thrown;
-import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
+import dev.pagetwin.checker.model.guard.Thrown;
+import dev.pagetwin.checker.model.guard.Watchdog;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;

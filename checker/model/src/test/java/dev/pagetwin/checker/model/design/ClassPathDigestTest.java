@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.design;
 
-import dev.pagetwin.checker.model.code.ClassFiles;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.code.ClassFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.checker.model.twin.Implementation;
+import dev.pagetwin.checker.model.twin.state.HiddenState;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.Snapshot;
 import dev.pagetwin.spec.Bounds;

@@ -1,14 +1,13 @@
 package dev.pagetwin.checker.model.report;
 
-import dev.pagetwin.checker.model.cex.HarmReader;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.cex.Counterexample;
 import dev.pagetwin.checker.model.cex.Counterexamples;
+import dev.pagetwin.checker.model.cex.HarmReader;
 import dev.pagetwin.checker.model.explain.Hunt;
-import dev.pagetwin.checker.model.twin.harm.Harm;
 import dev.pagetwin.checker.model.twin.steps.StepGroups;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.preset.Presets;

@@ -10,8 +10,8 @@ class DivergenceTest {
     @ParameterizedTest
     @CsvSource({"0, 1, true", "0, d, true", "d, 1, true", "d, 0, false", "ok, failed EBUSY, false"})
     void aWrongReadLeaksInformationUnlessItReturnsZero(String expected, String read, boolean leaks) {
-        Divergence divergence =
-                new Divergence(FailureClass.DIVERGENCE, 1, List.of(new Difference("result", expected, read)), List.of());
+        Divergence divergence = new Divergence(
+                FailureClass.DIVERGENCE, 1, List.of(new Difference("result", expected, read)), List.of());
 
         assertThat(divergence.leaksInformation()).isEqualTo(leaks);
     }

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.state.Abstraction;
-import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.bug.SeededBugs;
 import dev.pagetwin.checker.model.random.generate.Generator;
+import dev.pagetwin.checker.model.twin.state.Abstraction;
+import dev.pagetwin.checker.model.twin.state.ReferenceCounts;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Bounds;

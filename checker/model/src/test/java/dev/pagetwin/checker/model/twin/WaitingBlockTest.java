@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.twin;
 
-import dev.pagetwin.checker.model.twin.state.Abstraction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.model.design.Designs;
+import dev.pagetwin.checker.model.twin.state.Abstraction;
 import dev.pagetwin.impl.Kernel;
 import dev.pagetwin.impl.ResultCode;
 import dev.pagetwin.impl.mm.PteCodec;

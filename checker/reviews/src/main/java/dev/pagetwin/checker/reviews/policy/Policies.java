@@ -86,7 +86,8 @@ final class Policies {
         /** Prefers a frame whose block is already in use for untagged pages only. */
         private Choice chooseUntagged() {
             FreeList[] lists = {storage(), ordinary(), cma()};
-            Choice partlyUsed = firstFree(frame -> !holdsTags(blockOf(frame)) && !isEntirelyFree(blockOf(frame)), lists);
+            Choice partlyUsed =
+                    firstFree(frame -> !holdsTags(blockOf(frame)) && !isEntirelyFree(blockOf(frame)), lists);
             // Otherwise take any frame. Tag storage comes first, and what is left of it belongs to entirely free
             // blocks.
             return partlyUsed.refused() ? firstFree(frame -> true, lists) : partlyUsed;

@@ -51,7 +51,7 @@ abstract class Policy {
     public record Choice(@PfnNo int frame, int looked) {
         /** A failed allocation that has scanned no frame. */
         static final Choice REFUSED = new Choice(Ids.NO_PFN, 0);
-        
+
         /** Whether the allocation failed. */
         public boolean refused() {
             return frame == Ids.NO_PFN;
@@ -182,7 +182,7 @@ abstract class Policy {
     }
 
     // These three accessors call attachedKernel() so that the lists are filled.
-    
+
     protected final FreeList ordinary() {
         attachedKernel();
         return ordinary;

@@ -119,7 +119,8 @@ final class PolicyTwin {
                     .toList();
             for (Pfn page : bounds.pfns()) {
                 if (boot.region(page) != null) {
-                    dataPagesByBlock.computeIfAbsent(boot.block(page), block -> new ArrayList<>())
+                    dataPagesByBlock
+                            .computeIfAbsent(boot.block(page), block -> new ArrayList<>())
                             .add(page);
                 }
             }

@@ -61,7 +61,15 @@ public record Size(int pages, int ratio, int block, int ticks) {
     public Bounds bounds(Claim claim) {
         // The data pages start at PFN 0, and the tag storage follows them.
         Region region = new Region(0, pages, pages, tagPages(), block, ratio);
-        return new Bounds(PROGRAMS + 1, vmaPages(), all(), /* slots= */ 1, /* granules= */ 1, /* tags= */ 2, /* data= */ 2, Profile.DEFAULT.withClaim(claim))
+        return new Bounds(
+                        PROGRAMS + 1,
+                        vmaPages(),
+                        all(),
+                        /* slots= */ 1,
+                        /* granules= */ 1,
+                        /* tags= */ 2,
+                        /* data= */ 2,
+                        Profile.DEFAULT.withClaim(claim))
                 .withRegions(List.of(region));
     }
 }

@@ -9,14 +9,24 @@ import java.util.Locale;
  */
 public enum Workload {
     /** The first and the last process tag half of their pages. */
-    SERVICES("few secure services, half tagged from boot: the first and the last to begin", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
+    SERVICES(
+            "few secure services, half tagged from boot: the first and the last to begin",
+            /* fill= */ 1.00,
+            /* discards= */ 20,
+            /* pins= */ 4,
+            /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
             return program == 0 || program == Size.PROGRAMS - 1 ? 0.5 : 0;
         }
     },
     /** One process after another enables PROT_MTE on half of its existing pages. */
-    ADOPTION("gradual adoption: one program after the other asks for PROT_MTE", /* fill= */ 1.00, /* discards= */ 20, /* pins= */ 4, /* exits= */ 0) {
+    ADOPTION(
+            "gradual adoption: one program after the other asks for PROT_MTE",
+            /* fill= */ 1.00,
+            /* discards= */ 20,
+            /* pins= */ 4,
+            /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
             return time * Size.PROGRAMS >= program + 1 ? 0.5 : 0;
@@ -30,7 +40,12 @@ public enum Workload {
         }
     },
     /** One process in four tags half of its pages. Processes are short-lived and memory is overcommitted. */
-    CHURN("heavy churn: one program in four half tagged, short lives, memory runs short", /* fill= */ 1.10, /* discards= */ 20, /* pins= */ 6, /* exits= */ 6) {
+    CHURN(
+            "heavy churn: one program in four half tagged, short lives, memory runs short",
+            /* fill= */ 1.10,
+            /* discards= */ 20,
+            /* pins= */ 6,
+            /* exits= */ 6) {
         @Override
         double tagged(int program, double time) {
             return program % 4 == 0 ? 0.5 : 0;

@@ -69,6 +69,7 @@ final class WorkloadPrograms {
 
     /** Runs each operation. Its {@code must} requires success, whereas {@code step} returns the result. */
     private final PolicyTwin twin;
+
     private final FaultHandler faults;
     private final List<ShortPin> shortPins = new ArrayList<>();
 

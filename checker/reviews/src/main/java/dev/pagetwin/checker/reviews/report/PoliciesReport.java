@@ -158,7 +158,7 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     // ---- The JSON document. The names of the components are its keys.
-    
+
     private record Document(
             String command,
             String review,

@@ -91,7 +91,8 @@ public record ReviewReport(
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
                 "",
-                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", presetsOfFixedSeries)) + " was obtained with "
+                "Each " + pass + (noneAsPosted ? "" : " in " + String.join(" and ", presetsOfFixedSeries))
+                        + " was obtained with "
                         + review.rest().name()
                         + ", the patch series with its bugs fixed, because a search stops at the first bug."));
         return lines;

@@ -35,7 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
     /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
     public Verdict verdict() {
-        boolean foundBug = !isEveryReservationExact() || race.stream().anyMatch(row -> row.answer().counterexample() != null);
+        boolean foundBug = !isEveryReservationExact()
+                || race.stream().anyMatch(row -> row.answer().counterexample() != null);
         boolean complete = race.stream().allMatch(row -> row.answer().complete());
         return ReviewReport.verdict(interrupted, new Reviewed(foundBug, complete));
     }
@@ -48,7 +49,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         }
         return reservations.stream().allMatch(Reserved::right);
     }
-    
+
     /** Formats the review questions (in pages), then the grid (in blocks). Neither needs a search. */
     public List<String> reservationLines(Colours colours) {
         List<String> lines = new ArrayList<>();
@@ -76,21 +77,23 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         Table table = new Table("the copy", "result", "");
         for (CopyRace row : race) {
             table.row(row.handling(), ReviewReport.word(row.answer()), evidenceOf(row));
-            }
-            return table;
-            }
-            
-            /**
-             * The size of the search that passed, or the length of the counterexample and the invariants that it
-             * breaks.
-             */
-            private static String evidenceOf(CopyRace row) {
-            Counterexample cex = row.answer().counterexample();
-            if (cex == null) {
-            return Phrases.count(row.answer().explored(), "state") + " of " + row.answer().preset().name();
-            }
-            return Phrases.count(cex.steps().size(), "step") + " break " + String.join(", ", cex.divergence().broken());
-            }
+        }
+        return table;
+    }
+
+    /**
+     * The size of the search that passed, or the length of the counterexample and the invariants that it
+     * breaks.
+     */
+    private static String evidenceOf(CopyRace row) {
+        Counterexample cex = row.answer().counterexample();
+        if (cex == null) {
+            return Phrases.count(row.answer().explored(), "state") + " of "
+                    + row.answer().preset().name();
+        }
+        return Phrases.count(cex.steps().size(), "step") + " break "
+                + String.join(", ", cex.divergence().broken());
+    }
 
     /** The table with a line for each question, counted in pages. */
     private Table questionTable() {
@@ -124,7 +127,9 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
                     firstOrder == lastOrder ? String.valueOf(firstOrder) : firstOrder + "-" + lastOrder,
                     row.everywhere() ? "any" : commaSeparated(row.tagPages()),
                     row.needed()));
-            row.reserved().forEach(reserved -> cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ "")));
+            row.reserved()
+                    .forEach(reserved ->
+                            cells.add(reservationText(reserved, /* blockSize= */ 1, /* pastEndNote= */ "")));
             table.row(cells.toArray());
         }
         return table;
@@ -206,7 +211,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     // ---- The JSON document. The names of the components are its keys.
-    
+
     private record RaceJson(String copy, @Json.Inline ReviewReport.AnswerJson answer) {}
 
     private record Document(

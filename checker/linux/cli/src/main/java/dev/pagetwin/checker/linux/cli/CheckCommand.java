@@ -156,7 +156,8 @@ final class CheckCommand extends TargetCommand {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 KernelSearchChoice search =
                         new KernelSearchChoice(regressions(), strategies(), failFast, verbose, resume, cluster);
-                return target.openKernel(this, context, search).check(target.compile(userTests, this, context), context);
+                return target.openKernel(this, context, search)
+                        .check(target.compile(userTests, this, context), context);
             }
         });
     }

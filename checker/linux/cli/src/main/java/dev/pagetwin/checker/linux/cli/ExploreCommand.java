@@ -112,30 +112,44 @@ final class ExploreCommand extends TargetCommand {
         search.checkWritable();
         int workers = threads == null ? Options.defaults().workers() : threads;
         int maxSteps = depth == null ? Question.ANY : depth;
-        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
-            SourceDesign design = target.sources().design();
-            ExhaustiveCheck check = search.check(design, comparison.of(design), null, /* specOnly= */ false, maxSteps);
-            return new SourceVerdict(design, comparison.of(design), context)
-                    .explore(writer -> check.run(
-                            new Explorer(Options.defaults().withWorkers(workers)),
-                            null,
-                            Phrases.count(workers, "thread"),
-                            verbose,
-                            writer,
-                            context));
-        });
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                /* threads= */ null,
+                out,
+                context -> {
+                    SourceDesign design = target.sources().design();
+                    ExhaustiveCheck check =
+                            search.check(design, comparison.of(design), null, /* specOnly= */ false, maxSteps);
+                    return new SourceVerdict(design, comparison.of(design), context)
+                            .explore(writer -> check.run(
+                                    new Explorer(Options.defaults().withWorkers(workers)),
+                                    null,
+                                    Phrases.count(workers, "thread"),
+                                    verbose,
+                                    writer,
+                                    context));
+                });
     }
 
     private int exploreKernel() {
         int defaultDepth = states.isEmpty() ? 1 : DEPTH_FROM_CHOSEN_STATES;
         ExploreRequest request = new ExploreRequest(depth == null ? defaultDepth : depth, states);
         Path journal = journal();
-        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, threads, out, context -> {
-            try (@Nullable SearchCluster cluster = engine.connect()) {
-                return target.openKernel(this, context, KernelSearchChoice.ofExploration(verbose, journal, cluster))
-                        .explore(request, context);
-            }
-        });
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                threads,
+                out,
+                context -> {
+                    try (@Nullable SearchCluster cluster = engine.connect()) {
+                        return target.openKernel(
+                                        this, context, KernelSearchChoice.ofExploration(verbose, journal, cluster))
+                                .explore(request, context);
+                    }
+                });
     }
 
     /** The directory in which the search saves each result, or null. */

@@ -63,7 +63,8 @@ final class KernelTestRunner implements TestRunner {
         // Open the kernel now, so that a wrong --kernel ends the command. The context serves only that purpose.
         try (ProgressReporter progress = command.progressReporter("run")) {
             kernel.forRun(new RunContext(
-                    Budget.DEFAULT, /* seed= */ 0,
+                    Budget.DEFAULT,
+                    /* seed= */ 0,
                     settings.threads,
                     settings.out,
                     /* html= */ false,

@@ -92,13 +92,20 @@ final class ReplayCommand extends TargetCommand {
             target.checkInput(inputs.get(0));
         }
         DebugRequest debug = debugRequest(inputs.size());
-        return reports.run(this, Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, out, context -> {
-            if (target.wholeKernel()) {
-                return target.openKernel(this, context, KernelSearchChoice.NONE).replay(inputs, debug, context);
-            }
-            SourceDesign design = target.sources().design();
-            return new SourceVerdict(design, comparison.of(design), context).replay(inputs);
-        });
+        return reports.run(
+                this,
+                Budget.DEFAULT,
+                /* seed= */ 0,
+                /* threads= */ null,
+                out,
+                context -> {
+                    if (target.wholeKernel()) {
+                        return target.openKernel(this, context, KernelSearchChoice.NONE)
+                                .replay(inputs, debug, context);
+                    }
+                    SourceDesign design = target.sources().design();
+                    return new SourceVerdict(design, comparison.of(design), context).replay(inputs);
+                });
     }
 
     private static void rejectStepFiles(List<Path> inputs) {

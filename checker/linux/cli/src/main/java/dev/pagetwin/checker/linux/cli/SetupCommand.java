@@ -122,7 +122,8 @@ final class SetupCommand extends Command {
             // With --tree, only the tools are fetched here, and no kernel image.
             fetcher.run(treeDirectory == null ? wanted : List.of(), qemu);
             if (treeDirectory != null) {
-                String version = setup.sources(kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0), treeDirectory, List.of());
+                String version = setup.sources(
+                        kernels.isEmpty() ? DEFAULT_TREE_VERSION : kernels.get(0), treeDirectory, List.of());
                 printLine("tree: Debian's Linux " + version + " is in " + treeDirectory);
             }
         } catch (SetupException e) {

@@ -82,7 +82,8 @@ final class ShowCommand extends Command {
     public Integer call() {
         if (outputs.serves()) {
             reject("with --serve", "--c");
-            return outputs.serve(this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
+            return outputs.serve(
+                    this, selectedDesign(), design -> WholeCalls.opening(file, design, comparison.of(design)));
         }
         Path given = ShowOptions.required(file);
         if (given.toString().endsWith(Litmus.EXTENSION)) {

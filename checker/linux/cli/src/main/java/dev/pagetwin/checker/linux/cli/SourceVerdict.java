@@ -72,7 +72,8 @@ final class SourceVerdict {
     RunResult check(RandomCheck.Settings settings) {
         return runAgainstBase(subject -> {
             RandomCheck check = new RandomCheck(subject, compare, settings, context, isExcused(subject));
-            check.leaveRoomFor(() -> setAsideLines(baseFailureNames(design, subject)).size());
+            check.leaveRoomFor(
+                    () -> setAsideLines(baseFailureNames(design, subject)).size());
             RunResult result = check.run();
             reviewNotes = check.reviewNotes();
             return result;

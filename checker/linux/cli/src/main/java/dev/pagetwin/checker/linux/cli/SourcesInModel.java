@@ -74,7 +74,9 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
                 RunResult result =
                         search(source, design, replayOptions(source, tree, series), context.withBudget(Budget.DEFAULT));
                 List<String> stubbedHeaders = changedStubs(source, series, baseDirectory);
-                return result.hasFailed() && !stubbedHeaders.isEmpty() ? asInconclusive(result, stubbedHeaders) : result;
+                return result.hasFailed() && !stubbedHeaders.isEmpty()
+                        ? asInconclusive(result, stubbedHeaders)
+                        : result;
             } finally {
                 Directories.delete(baseDirectory);
             }
@@ -150,8 +152,8 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
     private static RunResult asInconclusive(RunResult failed, List<String> stubbedHeaders) {
         List<String> reasons = failed.tests().stream()
                 .filter(TestResult::isNewFailure)
-                .map(test ->
-                        test.message() + ", but the model lacks the series' change to " + Phrases.first(2, stubbedHeaders))
+                .map(test -> test.message() + ", but the model lacks the series' change to "
+                        + Phrases.first(2, stubbedHeaders))
                 .toList();
         return new RunResult(List.of(ModelVerdicts.judge(new Gaps("stubs", reasons))), failed.summary());
     }

@@ -121,7 +121,8 @@ final class StateList {
                 space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
         Outcome outcome = runner.pauseAfter(null, program);
         return outcome.paused()
-                ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of()).pages()
+                ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of())
+                        .pages()
                 : List.of();
     }
 

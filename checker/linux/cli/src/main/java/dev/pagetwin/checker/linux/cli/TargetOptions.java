@@ -11,11 +11,11 @@ import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.run.KernelComparison;
 import dev.pagetwin.checker.linux.run.KernelInputs;
 import dev.pagetwin.checker.linux.run.KernelTarget;
-import dev.pagetwin.checker.linux.run.tree.LinuxTarget;
 import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
+import dev.pagetwin.checker.linux.run.tree.LinuxTarget;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
@@ -129,7 +129,8 @@ final class TargetOptions {
             return openKernel(command, context, KernelSearchChoice.NONE).open();
         }
         Map<String, KernelTarget> targets = new LinkedHashMap<>();
-        named.forEach((name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
+        named.forEach(
+                (name, options) -> targets.put(name, imageTarget(options, command, context, KernelSearchChoice.NONE)));
         return new KernelComparison(
                 targets,
                 designs.isEmpty()
@@ -150,7 +151,8 @@ final class TargetOptions {
     }
 
     /** Fetches or unpacks the kernel image that {@code options} name, and returns it as a target without a patch. */
-    private KernelTarget imageTarget(KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
+    private KernelTarget imageTarget(
+            KernelOptions options, Command command, RunContext context, KernelSearchChoice search) {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),

@@ -51,7 +51,12 @@ class SourceVerdictTest {
         String patched = storeWith(after);
         Output.write(
                 temp.resolve("one.patch"),
-                "--- a/%s\n+++ b/%s\n@@ -1,%d +1,%d @@\n".formatted(FILE, FILE, base.lines().count(), patched.lines().count())
+                "--- a/%s\n+++ b/%s\n@@ -1,%d +1,%d @@\n"
+                                .formatted(
+                                        FILE,
+                                        FILE,
+                                        base.lines().count(),
+                                        patched.lines().count())
                         + marked("-", base)
                         + marked("+", patched));
     }
@@ -212,8 +217,7 @@ class SourceVerdictTest {
                     "--- a/%1$s\n+++ b/%1$s\n@@ -1 +1 @@\n-int before;\n+int after;\n".formatted(header),
                     StandardOpenOption.APPEND);
 
-            CliRun check = linux.run(
-                    temp, "check", "--patch=one.patch", "--out=out", "--steps=50", "--fail-fast");
+            CliRun check = linux.run(temp, "check", "--patch=one.patch", "--out=out", "--steps=50", "--fail-fast");
 
             assertThat(check.code() == ExitCode.FAIL).as(check.out()).isEqualTo(!isDoubted);
             if (isDoubted) {

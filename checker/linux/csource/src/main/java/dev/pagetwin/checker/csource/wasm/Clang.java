@@ -21,6 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Clang(Path clang, Path linker) {
     /** The suffixes of the programs' names, in the order in which they are tried. */
     private static final List<String> VERSION_SUFFIXES = List.of("-19", "-20", "-21", "-22", "");
+
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /**
@@ -80,8 +81,9 @@ public record Clang(Path clang, Path linker) {
         arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
         run(clang, arguments, object);
         try {
-            int count = (int)
-                    Files.readString(original, StandardCharsets.ISO_8859_1).lines().count();
+            int count = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
+                    .lines()
+                    .count();
             Files.writeString(assembly, lines.mark(Files.readString(assembly), original, count));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());

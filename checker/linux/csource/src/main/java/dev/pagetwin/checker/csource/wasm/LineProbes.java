@@ -21,6 +21,7 @@ public final class LineProbes {
     private static final Pattern FILE = Pattern.compile("\\t\\.file\\t(\\d+) \"([^\"]*)\" \"([^\"]*)\".*");
     /** The directive {@code .loc FILE LINE ...}, which gives the source of the instructions that follow. */
     private static final Pattern LINE = Pattern.compile("\\t\\.loc\\t(\\d+) (\\d+) .*");
+
     private static final Pattern INSTRUCTION = Pattern.compile("\\t[a-z].*");
     private static final Pattern LOOP = Pattern.compile("\\tloop\\b.*");
 
@@ -96,8 +97,8 @@ public final class LineProbes {
             Matcher file = FILE.matcher(line);
             Matcher loc = LINE.matcher(line);
             if (file.matches() && isSameFile(source, file)) {
-                    fileNumber = String.valueOf(file.group(1));
-                } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
+                fileNumber = String.valueOf(file.group(1));
+            } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
                 int probe = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
                 if (probe != currentProbe) {
                     pendingProbe = probe;

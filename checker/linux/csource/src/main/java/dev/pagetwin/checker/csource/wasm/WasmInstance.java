@@ -60,9 +60,11 @@ public final class WasmInstance {
     private final @Nullable GlobalInstance stackPointer;
     /** The addresses of the probes' variables for the remaining steps and the current line; 0 without probes. */
     private final int stepsAddress;
+
     private final int lineAddress;
     /** The set that receives the numbers of the executed lines, or null. */
     private @Nullable BitSet trace;
+
     private boolean inspecting;
 
     /**
@@ -79,16 +81,18 @@ public final class WasmInstance {
         for (WasmModule.Import imported : code.imports()) {
             ImportHandler handler = handlers.getOrDefault(imported.name(), UNKNOWN);
             boolean returns = !imported.type().returns().isEmpty();
-            hostFunctions.add(new HostFunction(imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
-                if (handler == UNKNOWN) {
-                    throw new Trap("a call of " + imported.name() + ", which is undefined");
-                }
-                long value = handler.to(arguments);
-                return returns ? new long[] {value} : NO_RESULT;
-            }));
+            hostFunctions.add(new HostFunction(
+                    imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
+                        if (handler == UNKNOWN) {
+                            throw new Trap("a call of " + imported.name() + ", which is undefined");
+                        }
+                        long value = handler.to(arguments);
+                        return returns ? new long[] {value} : NO_RESULT;
+                    }));
         }
         this.instance = Instance.builder(code.module())
-                .withImportValues(ImportValues.builder().withFunctions(hostFunctions).build())
+                .withImportValues(
+                        ImportValues.builder().withFunctions(hostFunctions).build())
                 .withMemoryLimits(new MemoryLimits(pages, pages))
                 .withMemoryFactory(memory)
                 .withMachineFactory(code.machine())

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.litmus.check;
 
-import java.util.Collection;
-import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -21,6 +19,7 @@ import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.run.CaseResult;
 import dev.pagetwin.checker.litmus.run.CaseRunner;
 import dev.pagetwin.checker.litmus.run.ModelLimit;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.OpenClaim;
 import dev.pagetwin.checker.litmus.verdict.LitmusEvidence.Outcomes;
@@ -32,6 +31,7 @@ import dev.pagetwin.checker.model.verdict.RunEvidence.Diverged;
 import dev.pagetwin.checker.model.verdict.RunEvidence.Inapplicable;
 import dev.pagetwin.spec.op.catalog.Ops;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -136,7 +136,10 @@ public final class DesignColumn implements Column {
                     keptRuns += tally.count();
                 }
             });
-            String reasons = result.failures().stream().map(DesignFailure::reasonOf).distinct().collect(Collectors.joining(", or "));
+            String reasons = result.failures().stream()
+                    .map(DesignFailure::reasonOf)
+                    .distinct()
+                    .collect(Collectors.joining(", or "));
             kept.addFailures(reasons, result.failedRuns());
             if (result.incomplete() != null || result.failedRuns() > 0) {
                 kept.markIncomplete();
@@ -167,7 +170,8 @@ public final class DesignColumn implements Column {
         }
         boolean followsRelease = releases().contains(release);
         resultOf(testCase).outcomes().forEach((outcome, tally) -> {
-            boolean occursOnRelease = tally.release().isEmpty() || tally.release().equals(release);
+            boolean occursOnRelease =
+                    tally.release().isEmpty() || tally.release().equals(release);
             if (!followsRelease || occursOnRelease) {
                 allowed.add(testCase.choice().asWritten(outcome));
             }
@@ -195,9 +199,10 @@ public final class DesignColumn implements Column {
     private Map<ModelLimit, Set<String>> limitsMet(List<Litmus.Case> cases) {
         Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         for (Litmus.Case testCase : cases) {
-            Map<ModelLimit, ? extends Collection<String>> limitsOfCase = resultOf(testCase).limits();
-            limitsOfCase.forEach((limit, facts) ->
-                    limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).addAll(facts));
+            Map<ModelLimit, ? extends Collection<String>> limitsOfCase =
+                    resultOf(testCase).limits();
+            limitsOfCase.forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                    .addAll(facts));
         }
         return limits;
     }
@@ -217,7 +222,7 @@ public final class DesignColumn implements Column {
                     .toList();
             String forCases = cases.size() < test.cases().size() ? " for " + test.describe(cases) : "";
             warnings.add("a limit of the model" + forCases + ": " + limit.difference() + " Unknown from there on: "
-                            + Phrases.first(MOST_FACTS_NAMED, List.copyOf(facts)));
+                    + Phrases.first(MOST_FACTS_NAMED, List.copyOf(facts)));
         });
         return warnings;
     }
@@ -246,7 +251,7 @@ public final class DesignColumn implements Column {
                 .orElse("");
     }
 
-    /** Such as "as Linux 6.12, the steps A, B", where A and B are the operations of one of the runs. */
+    /** Gives a phrase such as "as Linux 6.12, the steps A, B", where A and B are the operations of one of the runs. */
     private static String describe(CaseResult.Runs tally) {
         String release = tally.release().isEmpty() ? "" : "as Linux " + tally.release() + ", ";
         return tally.witness().ops().stream()
@@ -266,7 +271,10 @@ public final class DesignColumn implements Column {
 
     private OutcomeTable<DesignColumn> table(Predicate<Litmus.Case> chosen) {
         Litmus test = runnable.test();
-        List<Litmus.Case> shown = test.cases().stream().filter(chosen).filter(testCase -> !isFilteredOut(testCase)).toList();
+        List<Litmus.Case> shown = test.cases().stream()
+                .filter(chosen)
+                .filter(testCase -> !isFilteredOut(testCase))
+                .toList();
         return new OutcomeTable<>(test.withCases(shown), this, /* base= */ null);
     }
 

@@ -104,7 +104,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
         FaultPlans faults = readFaults(va);
         Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
-        return faults.thenAccess(sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
+        return faults.thenAccess(
+                sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
     }
 
     /** A load from the first page, which shows the data that it has read. */
@@ -121,7 +122,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
         return readFaults(span.va())
-                .thenAccess(sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalAndNo(Remark.Kind.TAG));
+                .thenAccess(
+                        sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalAndNo(Remark.Kind.TAG));
     }
 
     /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
@@ -135,8 +137,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** {@code PTRACE_PEEKMTETAGS}. */
     Plan peek() {
-        Plan peek =
-                sequence(NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
+        Plan peek = sequence(
+                NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
         return readFaults(span.va()).thenAccess(peek, signalAndNo(Remark.Kind.TAG));
     }
 
@@ -148,7 +150,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** Loads a tag from a page whose faults are over, and shows it. Without {@code PROT_MTE} every tag reads as 0. */
     private Plan loadTag(Va va, int granule) {
         return sequence(
-                first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)), touch(va));
+                first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)),
+                touch(va));
     }
 
     /** Takes an operation that reads a value, and reports that value. */
@@ -169,8 +172,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** A store to each page. */
     Plan store() {
-        return span.eachPage(va ->
-                writeFaults(va).thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
+        return span.eachPage(va -> writeFaults(va)
+                .thenAccess(sequence(NO_SIGNAL, take(new Store(span.mm(), va, data(va)))), this::signal));
     }
 
     /** A write by the kernel, through {@code get_user_pages}. */

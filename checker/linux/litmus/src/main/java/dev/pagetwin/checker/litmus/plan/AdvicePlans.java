@@ -92,7 +92,8 @@ final class AdvicePlans {
     /** {@code MADV_COLD}. */
     static Plan cold(Span span) {
         return sequence(
-                splitPartlyCovered(span), span.eachPage(va -> attempt(new Age.Cold(span.mm(), va, /* races= */ false))));
+                splitPartlyCovered(span),
+                span.eachPage(va -> attempt(new Age.Cold(span.mm(), va, /* races= */ false))));
     }
 
     /** {@code MADV_FREE}. A folio that lies wholly in the range is marked in one batch, and other pages singly. */
@@ -100,8 +101,8 @@ final class AdvicePlans {
         return sequence(
                 splitPartlyCovered(span),
                 span.eachPage(va -> prefer(freeWholeFolio(span, va), attempt(new LazyFree.Mark(span.mm(), va)))),
-                span.eachFolio(
-                        folio -> when(m -> isLazyFreedOnlyByLinux(m, span, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
+                span.eachFolio(folio ->
+                        when(m -> isLazyFreedOnlyByLinux(m, span, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
     }
 
     /** Marks the folio at an address as lazyfree in one batch. Not enabled unless the range maps all of it. */
@@ -156,7 +157,8 @@ final class AdvicePlans {
                 return DONE;
             }
             int pmdEnd = pmdStart.index() + m.mm(span.mm()).pagesAt(pmdStart).size();
-            boolean isInsideSpan = pmdStart.index() >= span.va().index() && pmdEnd <= span.va().index() + span.len();
+            boolean isInsideSpan =
+                    pmdStart.index() >= span.va().index() && pmdEnd <= span.va().index() + span.len();
             return isInsideSpan ? DONE : take(new Pmd.Split(span.mm(), pmdStart, /* freeze= */ false));
         }));
     }
@@ -264,7 +266,8 @@ final class AdvicePlans {
         if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
             return null;
         }
-        boolean needsRead = m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0;
+        boolean needsRead =
+                m.cachedAt(entry.slot()) == null && m.slot(entry.slot()).data() != 0;
         return needsRead ? entry.slot() : null;
     }
 
@@ -294,7 +297,8 @@ final class AdvicePlans {
         Plan allocate = Allocation.folio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
         Plan failToAllocate = take(new Collapse(mm, start, order, null, /* busy= */ false));
         Plan install = sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD));
-        return sequence(orFailing(first(allocate, DONE), failToAllocate), attempt(new Collapse.Copy(mm)), first(install, DONE));
+        return sequence(
+                orFailing(first(allocate, DONE), failToAllocate), attempt(new Collapse.Copy(mm)), first(install, DONE));
     }
 
     /**

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import java.util.function.Predicate;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
 import static dev.pagetwin.checker.litmus.plan.Plans.first;
@@ -22,6 +21,7 @@ import dev.pagetwin.spec.state.Vma;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**

@@ -141,7 +141,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             return false;
         }
         for (Va page : new Span(mm, first, pmdPages).pages()) {
-            if (!Objects.equals(vma, m.mm(mm).vmas().get(page)) || m.mm(mm).ptes().has(page)) {
+            if (!Objects.equals(vma, m.mm(mm).vmas().get(page))
+                    || m.mm(mm).ptes().has(page)) {
                 return false;
             }
         }
@@ -186,7 +187,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
     private Plan shmem(Offset offset, Vma vma) {
         Op map = new Shmem.Fault(mm, va, write);
         Plan around = forEach(
-                m -> faultAroundAddresses(m, offset, vma), page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
+                m -> faultAroundAddresses(m, offset, vma),
+                page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
         Plan allocate = Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory);
         Plan swapIn = new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem();
         Plan fault = first(take(map), sequence(allocate, attempt(map)), sequence(swapIn, attempt(map)));

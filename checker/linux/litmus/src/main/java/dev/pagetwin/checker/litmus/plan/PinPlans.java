@@ -41,8 +41,8 @@ record PinPlans(Span span, FolioSizes sizes) {
         });
         // io_uring does not dirty the pages that it writes. So the test first loads from the page and stores the same
         // data, which gives the three rounds of faults below: for the load, the store and the pin.
-        Plan storeAgain = given(m -> take(
-                new Store(span.mm(), span.va(), m.mappedContent(span.mm(), span.va()).data())));
+        Plan storeAgain = given(m -> take(new Store(
+                span.mm(), span.va(), m.mappedContent(span.mm(), span.va()).data())));
         return sequence(
                 unpin(),
                 faults(/* write= */ false).thenAccess(DONE, signalName -> returns("EFAULT")),
@@ -59,7 +59,10 @@ record PinPlans(Span span, FolioSizes sizes) {
         return forEach(
                 m -> m.mm(span.mm()).pins().keys(),
                 va -> sequence(
-                        when(m -> !m.folio(m.mm(span.mm()).pins().at(va).page()).dirty(), meets(PlanLimit.DIRTY_BY_DMA)),
+                        when(
+                                m -> !m.folio(m.mm(span.mm()).pins().at(va).page())
+                                        .dirty(),
+                                meets(PlanLimit.DIRTY_BY_DMA)),
                         take(new Dma(span.mm(), va, data))));
     }
 }

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import java.util.function.Predicate;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.attempt;
@@ -42,6 +41,7 @@ import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -98,7 +98,9 @@ public final class ReclaimPlans {
         return given(start -> {
             int pagesInUse = start.folios().sum(folio -> folio.lock() == FolioLock.OFFLINE ? 0 : folio.pages());
             boolean isShort = pages < pagesInUse + executorPages || microseconds < THOROUGH_MICROSECONDS;
-            List<Pfn> doubtful = start.folios().keys().stream().filter(folio -> isShort && start.mappingsOfFolio(folio) > 0).toList();
+            List<Pfn> doubtful = start.folios().keys().stream()
+                    .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
+                    .toList();
             boolean tooManyDoubtful = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
             Plan pass = passOverAllFolios(tooManyDoubtful ? List.of() : doubtful);
             Plan needsLruOrder = lacks("the order of the LRU lists, for a reclaim of only some pages");
@@ -164,7 +166,8 @@ public final class ReclaimPlans {
      */
     private static Plan shrinkDeferredSplit(Pfn folio, boolean mayEndBefore) {
         Predicate<Machine> isPartlyMapped = m -> Rmap.of(m, folio).isPartlyMapped(m);
-        Predicate<Machine> mayStayWhole = m -> mayEndBefore || m.folio(folio).cached() || m.folio(folio).lazyFree();
+        Predicate<Machine> mayStayWhole =
+                m -> mayEndBefore || m.folio(folio).cached() || m.folio(folio).lazyFree();
         Plan split = usuallyIf(isPartlyMapped, MigrationPlans.split(folio, /* order= */ 0));
         return when(isPartlyMapped.and(mayStayWhole), either(split, DONE), split);
     }
@@ -258,7 +261,8 @@ public final class ReclaimPlans {
 
     /** Swaps out an anonymous folio: allocates its slots unless it has some, unmaps it, writes it and frees it. */
     private static Plan swapOut(Pfn folio, int order, Rmap rmap) {
-        Plan addToSwap = given(m -> Allocation.slots(order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)));
+        Plan addToSwap =
+                given(m -> Allocation.slots(order, rmap.firstAddress(m), slot -> new Reclaim.AddToSwap(folio, slot)));
         return sequence(
                 first(take(new Reclaim.Isolate(folio)), addToSwap),
                 MigrationPlans.splitPmds(rmap),

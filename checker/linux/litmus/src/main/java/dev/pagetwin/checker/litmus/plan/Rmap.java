@@ -48,7 +48,10 @@ record Rmap(Pfn head, int pages) {
 
     /** The number of the first virtual page that maps the folio; 0 if there is none. */
     int firstAddress(Machine m) {
-        return addresses(m).stream().mapToInt(address -> address.va().index()).findFirst().orElse(0);
+        return addresses(m).stream()
+                .mapToInt(address -> address.va().index())
+                .findFirst()
+                .orElse(0);
     }
 
     private boolean mapsFolio(Machine m, MmId mm, Va va) {
@@ -103,7 +106,11 @@ record Rmap(Pfn head, int pages) {
     /** Whether reclaim gives up at this address on discarding the folio. */
     boolean stopsDiscard(Machine m, Address address) {
         Pte.Present pte = m.mm(address.mm()).present(address.va());
-        return pte == null || pte.dirty() || isLocked(m, address) || m.folio(head).dirty() || m.pinsOfFolio(head) > 0;
+        return pte == null
+                || pte.dirty()
+                || isLocked(m, address)
+                || m.folio(head).dirty()
+                || m.pinsOfFolio(head) > 0;
     }
 
     boolean hasDirtyPte(Machine m) {
@@ -145,7 +152,9 @@ record Rmap(Pfn head, int pages) {
     /** Runs a plan at each of the addresses that still maps the folio when its turn comes. */
     private Plan visit(List<Address> addresses, BiFunction<MmId, Va, Plan> plan) {
         return forEach(
-                now -> addresses, address -> given(m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DONE));
+                now -> addresses,
+                address -> given(
+                        m -> mapsFolio(m, address.mm(), address.va()) ? plan.apply(address.mm(), address.va()) : DONE));
     }
 
     /**
@@ -153,7 +162,8 @@ record Rmap(Pfn head, int pages) {
      * mremap adds meanwhile.
      */
     Plan atFirst(BiFunction<MmId, Va, Plan> plan) {
-        return given(m -> first(
-                addresses(m).stream().map(address -> plan.apply(address.mm(), address.va())).toArray(Plan[]::new)));
+        return given(m -> first(addresses(m).stream()
+                .map(address -> plan.apply(address.mm(), address.va()))
+                .toArray(Plan[]::new)));
     }
 }

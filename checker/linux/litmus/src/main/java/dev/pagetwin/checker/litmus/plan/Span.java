@@ -22,9 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * A range of virtual pages in one process. Its methods build a {@link Plan} that runs over the range: page by page,
@@ -78,8 +76,10 @@ record Span(MmId mm, Va va, int len) {
     private static boolean mapsFolioFrom(Mm space, Va start, Pfn folio, int size) {
         for (int i = 0; i < size; i++) {
             Va address = start.plus(i);
-            boolean mapsNextPage = space.ptes().get(address) instanceof Pte.Present pte && pte.page().equals(folio.plus(i));
-            if (!mapsNextPage || !Objects.equals(space.vmas().get(address), space.vmas().get(start))) {
+            boolean mapsNextPage = space.ptes().get(address) instanceof Pte.Present pte
+                    && pte.page().equals(folio.plus(i));
+            if (!mapsNextPage
+                    || !Objects.equals(space.vmas().get(address), space.vmas().get(start))) {
                 return false;
             }
         }
@@ -142,7 +142,8 @@ record Span(MmId mm, Va va, int len) {
             }
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             boolean startsWithHole = !vmas.has(va);
-            Predicate<Va> isInFirstPart = page -> startsWithHole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
+            Predicate<Va> isInFirstPart =
+                    page -> startsWithHole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
             int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
                 return returns("EINVAL");

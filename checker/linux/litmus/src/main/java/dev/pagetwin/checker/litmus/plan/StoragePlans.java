@@ -39,7 +39,9 @@ record StoragePlans(MmId mm, Va va, Pfn page) {
      * @param refused runs instead if the page is pinned and still has no storage
      */
     Plan fault(Plan again, Plan refused) {
-        Plan reserve = sequence(take(new Storage.Reserve(mm, va)), repeatWhile(m -> m.mm(mm).call() instanceof Reserving, given(this::claimBlock)));
+        Plan reserve = sequence(
+                take(new Storage.Reserve(mm, va)),
+                repeatWhile(m -> m.mm(mm).call() instanceof Reserving, given(this::claimBlock)));
         Plan migrateAway = sequence(take(new Storage.Evacuate(mm, va)), migrateIfIsolated());
         Plan retryOrRefuse = when(m -> m.pinsOfFolio(page) > 0 && !m.hasStorage(page), refused, again);
         return given(m -> {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.litmus.plan;
 
-import java.util.List;
 import static dev.pagetwin.checker.litmus.plan.Plans.DONE;
 import static dev.pagetwin.checker.litmus.plan.Plans.NEVER;
 import static dev.pagetwin.checker.litmus.plan.Plans.WAIT;
@@ -35,6 +34,7 @@ import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 
@@ -161,7 +161,9 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         }
         Vma vma = m.mm(mm).vmas().at(va);
         List<Va> range = new Span(mm, start, 1 << order).pages();
-        return range.stream().allMatch(page -> isUncachedSmallPage(m, page) && Objects.equals(vma, m.mm(mm).vmas().get(page)));
+        return range.stream()
+                .allMatch(page -> isUncachedSmallPage(m, page)
+                        && Objects.equals(vma, m.mm(mm).vmas().get(page)));
     }
 
     /** Whether a page was swapped out as a small folio, and is not in the swap cache. */
@@ -199,16 +201,20 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      */
     private Plan mapAfterRead(Machine afterLookup) {
         Plan mapWritable = take(new WritableSwapIn(mm, /* large= */ false));
-        Plan freeSlotFirst = sequence(take(new SwapInFree.Slot(mm)), prefer(mapWritable, take(new SwapInFree.SetPte(mm))));
+        Plan freeSlotFirst =
+                sequence(take(new SwapInFree.Slot(mm)), prefer(mapWritable, take(new SwapInFree.SetPte(mm))));
         Plan mapPage = prefer(mapWritable, take(new SwapIn.Map(mm)));
         Plan mapFolio = prefer(take(new WritableSwapIn(mm, /* large= */ true)), take(new LargeSwapIn.Map(mm)));
         // A large folio that reclaim has left in the swap cache is still anonymous. If it cannot be mapped whole, Linux
         // maps only the faulting page.
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
-        Plan setPteFirst = when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
-        Plan noteTakeoverLimit = when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
+        Plan setPteFirst =
+                when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
+        Plan noteTakeoverLimit =
+                when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
         if (!write) {
-            return sequence(prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteTakeoverLimit);
+            return sequence(
+                    prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteTakeoverLimit);
         }
         // A write fault also makes the PTEs that it has installed dirty.
         return given(before -> sequence(

@@ -118,7 +118,9 @@ final class VmaPlans {
             return sequence(
                     take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
                     pteLoop(new Batch.Protect(mm), single, Plans::repeat),
-                    when(m -> addsMte && continuesFolio(m, part), byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));
+                    when(
+                            m -> addsMte && continuesFolio(m, part),
+                            byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));
         });
     }
 
@@ -128,8 +130,9 @@ final class VmaPlans {
      */
     private static boolean continuesFolio(Machine m, Span span) {
         Pte.Present first = m.mm(span.mm()).present(span.va());
-        Pte.Present before =
-                span.va().index() == 0 ? null : m.mm(span.mm()).present(span.va().plus(-1));
+        Pte.Present before = span.va().index() == 0
+                ? null
+                : m.mm(span.mm()).present(span.va().plus(-1));
         return first != null
                 && before != null
                 && m.head(first.page()).equals(m.head(before.page()))
@@ -179,9 +182,11 @@ final class VmaPlans {
         Op batch = new Batch.Move(mm);
         Plan single = take(new Mremap.MovePte(mm, Op.Alloc.OK));
         // After the failure, the same steps move the PTEs back.
-        Plan failAndRollBack = sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), pteLoop(batch, single, Plans::repeat));
+        Plan failAndRollBack =
+                sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), pteLoop(batch, single, Plans::repeat));
         Plan failed = sequence(failAndRollBack, mremap(call, span));
-        Plan moved = call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
+        Plan moved =
+                call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
         Plan moveAll = pteLoop(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
         return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
     }

@@ -50,15 +50,18 @@ final class CallFacts {
 
     /** The granules that the call reads in each page. */
     private final List<Integer> granules;
+
     private final Set<String> askedFacts;
     private final ReachedLimits limits;
     /** Translates the model's page data back into the bytes that the test has written. */
     private final DataValues data;
+
     private final Answer.Facts facts = new Answer.Facts();
     /** The value of each counter that the call has changed, by name. */
     private final Map<String, Integer> counters = new HashMap<>();
     /** The counters whose value in Linux the model cannot tell for this call. */
     private final Set<String> unknownCounters = new HashSet<>();
+
     private String result = "0";
 
     /** How many data values the call has reported. This tells the page and granule of the next one. */

@@ -1,22 +1,21 @@
 package dev.pagetwin.checker.litmus.run;
 
-import java.util.ArrayList;
 import dev.pagetwin.checker.litmus.plan.CallPlans;
 import dev.pagetwin.checker.litmus.plan.FolioSizes;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Profile;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.tagstorage.Region;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /**
  * Chooses the size of the model's machine ({@link Bounds}) for the program of a litmus test: how many processes,
@@ -119,7 +118,20 @@ final class CaseBounds {
         int slots = program.setup().is(Arg.SWAP, "one-slot") ? 1 : slotsFor(framesPerNode, order);
         // As in a real page, the number of granules is a power of two, so round up.
         int granules = Integer.highestOneBit(2 * demand.granules - 1);
-        return new Bounds(demand.processes, addresses, NODES * framesPerNode, slots, granules, Content.TAGS, CallPlans.DATA_VALUES, profile(program.setup(), design), demand.filePages, order, /* devices= */ 1, /* cont= */ 0, /* regions= */ List.of());
+        return new Bounds(
+                demand.processes,
+                addresses,
+                NODES * framesPerNode,
+                slots,
+                granules,
+                Content.TAGS,
+                CallPlans.DATA_VALUES,
+                profile(program.setup(), design),
+                demand.filePages,
+                order,
+                /* devices= */ 1,
+                /* cont= */ 0,
+                /* regions= */ List.of());
     }
 
     /** The page frames that one NUMA node needs to hold all pages of the program. */
@@ -190,7 +202,8 @@ final class CaseBounds {
         for (int node = 0; node < NODES; node++) {
             int firstTagPage = node * framesPerNode;
             int firstDataPage = firstTagPage + tagPages;
-            regions.add(new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << plain.order(), STORAGE_RATIO));
+            regions.add(
+                    new Region(firstDataPage, dataPages, firstTagPage, tagPages, 1 << plain.order(), STORAGE_RATIO));
         }
         return plain.withPages(NODES * framesPerNode).withRegions(List.copyOf(regions));
     }

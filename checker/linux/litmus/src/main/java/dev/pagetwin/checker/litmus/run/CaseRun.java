@@ -63,6 +63,7 @@ final class CaseRun {
     private final List<Call> calls;
     /** The design and the specification, which take each operation together. */
     private final LiveRun run;
+
     private final Decisions decisions;
     /** Notes, over all runs of the case, which settings have had an effect. */
     private final SetupEffects effects;
@@ -243,7 +244,8 @@ final class CaseRun {
     private void takeOperation(CallInProgress current, PlanMove move, Op op, CallFacts callFacts) throws ModelLacks {
         Machine before = run.machine();
         settings.check(op, before);
-        if (op instanceof SwapIn.Lookup fault && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
+        if (op instanceof SwapIn.Lookup fault
+                && slotOrigins.mayJoinFolios(fault, before, settings.plans().sizes())) {
             limits.add(PlanLimit.ORDER_OF_SLOTS);
         }
         current.make(move, run);

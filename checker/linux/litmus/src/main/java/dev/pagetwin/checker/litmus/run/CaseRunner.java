@@ -56,7 +56,9 @@ public final class CaseRunner {
 
         void addOutcome(Answer outcome, SizedRun steps, CaseRun run) {
             outcomes.merge(outcome, new CaseResult.Runs(1, steps, run.release()), CaseResult.Runs::plus);
-            run.limits().forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>()).addAll(facts));
+            run.limits()
+                    .forEach((limit, facts) -> limits.computeIfAbsent(limit, absent -> new LinkedHashSet<>())
+                            .addAll(facts));
         }
     }
 
@@ -143,7 +145,15 @@ public final class CaseRunner {
             work += (1L + run.ops().size()) * (BASE_WORK + ModelSize.entries(bounds));
         }
         List<String> notes = findings.outcomes.isEmpty() ? List.of() : effects.notes(testCase.injected());
-        return new CaseResult(/* skipReason= */ null, findings.outcomes, findings.limits, List.copyOf(findings.failures.values()), findings.failedRuns, effects.injectedRuns(), notes, decisions.leftOut());
+        return new CaseResult(
+                /* skipReason= */ null,
+                findings.outcomes,
+                findings.limits,
+                List.copyOf(findings.failures.values()),
+                findings.failedRuns,
+                effects.injectedRuns(),
+                notes,
+                decisions.leftOut());
     }
 
     private LiveRun boot(Bounds bounds) throws NotApplicable {

@@ -33,6 +33,7 @@ final class DataValues {
 
     /** For each address, the bytes that are written to it or that mremap moves to it. */
     private final Map<Integer, Set<Integer>> bytesByAddress = new HashMap<>();
+
     private final Set<GranuleRange> granuleRanges = new HashSet<>();
 
     /** Whether some call gives the granules of a page different bytes. */
@@ -87,14 +88,13 @@ final class DataValues {
         if (value.equals(Answer.NOTHING)) {
             return value;
         }
-        if (value.equals("0")
-                || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
+        if (value.equals("0") || granuleRanges.stream().noneMatch(range -> range.contains(granule))) {
             return "0";
         }
         Set<Integer> reachable = usesFile ? bytes : bytesAt(bytesByAddress, va);
         List<Integer> candidates = reachable.stream()
-                        .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
-                        .toList();
+                .filter(written -> CallPlans.dataValue(written) == Integer.parseInt(value))
+                .toList();
         return candidates.size() == 1 && granuleRanges.size() == 1 && !variesByGranule
                 ? candidates.get(0).toString()
                 : Answer.UNKNOWN;

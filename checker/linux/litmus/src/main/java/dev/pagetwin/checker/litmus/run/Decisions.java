@@ -34,12 +34,14 @@ final class Decisions {
 
     /** The options that the current run has to take, by the index of the decision. At all others it takes option 0. */
     private final Map<Integer, Integer> replayedOptions = new HashMap<>();
+
     private Branch current = ROOT;
     private int nextDecision;
     private long branchCount;
 
     /** The states that were passed to {@link #revisits}. */
     private final Set<Object> states = new HashSet<>();
+
     private boolean queuesAlternatives;
 
     Decisions() {

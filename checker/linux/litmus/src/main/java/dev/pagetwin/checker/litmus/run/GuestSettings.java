@@ -110,7 +110,10 @@ final class GuestSettings {
         if (fillsHole && wantsHugePages && hasRoomForThp && !plans.sizes().pmd()) {
             throw new ModelLacks("THPs by madvise.hugepage; write setup order=pmd");
         }
-        boolean allocatesLargeFolio = op instanceof Large.Fault || op instanceof Pmd.Fault || op instanceof LargeSwapIn.Read || op instanceof Collapse;
+        boolean allocatesLargeFolio = op instanceof Large.Fault
+                || op instanceof Pmd.Fault
+                || op instanceof LargeSwapIn.Read
+                || op instanceof Collapse;
         if (allocatesLargeFolio) {
             if (noHugePages) {
                 throw new ModelLacks("faults and collapses after madvise.nohugepage");

@@ -55,6 +55,7 @@ final class PageFacts {
 
     /** The implementation's raw values. A PTE's key is its process and its address, separated by a space. */
     private final Map<String, Long> encodedPtes;
+
     private final boolean hasMlocked;
     private final Choosing choosing;
 

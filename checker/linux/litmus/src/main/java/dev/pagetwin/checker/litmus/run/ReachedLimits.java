@@ -20,6 +20,7 @@ final class ReachedLimits {
 
     /** The limits that had made folio sizes unknown when an {@code MADV_FREE} came. */
     private final Set<PlanLimit> metBeforeMadvFree = EnumSet.noneOf(PlanLimit.class);
+
     private final Map<ModelLimit, Set<String>> hidden = new LinkedHashMap<>();
 
     void add(PlanLimit limit) {

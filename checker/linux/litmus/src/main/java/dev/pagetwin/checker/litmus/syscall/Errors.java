@@ -40,7 +40,8 @@ public final class Errors {
             case GUARD_INSTALL -> errorIf(first.has(Flag.LOCKED), "EINVAL");
             case REMOVE -> memory.hugetlb() ? null : removalError(first);
             case TRUNCATE -> errorIf(memory.setup().has(Arg.SEALED) && !memory.hugetlb(), "EPERM");
-            case UFFD_REGISTER -> errorIf(call.is(Arg.MODE, "minor") && first.anonymous() && !memory.hugetlb(), "EINVAL");
+            case UFFD_REGISTER ->
+                errorIf(call.is(Arg.MODE, "minor") && first.anonymous() && !memory.hugetlb(), "EINVAL");
             default -> null;
         };
     }

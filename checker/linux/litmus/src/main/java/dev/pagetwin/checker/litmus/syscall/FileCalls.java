@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
-import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
 import java.util.function.UnaryOperator;
@@ -18,8 +18,8 @@ final class FileCalls {
      * {@code FALLOC_FL_PUNCH_HOLE}, from a granule of the first page on ({@code shmem_undo_range},
      * {@code ext4_punch_hole}).
      */
-    static final Rule PUNCH =
-            Rule.changing(Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
+    static final Rule PUNCH = Rule.changing(
+            Rule.ALWAYS, (memory, call) -> discardFrom(memory, call, call.len(), page -> afterPunch(memory, page)));
 
     /**
      * Truncates the file and grows it again. That also drops the copies in private mappings ({@code shmem_setattr}).

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import static dev.pagetwin.checker.litmus.syscall.CallType.*;
 
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -123,7 +123,8 @@ public final class Limits {
     private static @Nullable String firstClash(Call setup, Arg setting, List<Arg> excluded) {
         for (Arg other : excluded) {
             if (setup.has(setting) && setup.has(other)) {
-                return settingText(setup, setting) + " does not go with " + settingText(setup, other) + "; remove one of them";
+                return settingText(setup, setting) + " does not go with " + settingText(setup, other)
+                        + "; remove one of them";
             }
         }
         return null;

@@ -92,7 +92,8 @@ final class Mappings {
     private static boolean remappable(Memory memory, Call call) {
         Vma first = memory.vma(call.mm(), call.va());
         // advanced(0) drops the flags that belong to a PTE and not to its VMA.
-        boolean isOneVma = IntStream.range(0, call.len()).allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
+        boolean isOneVma = IntStream.range(0, call.len())
+                .allMatch(i -> memory.vma(call.mm(), call.va() + i).advanced(0).equals(first.advanced(i)));
         if (!first.mapped() || !isOneVma) {
             return false;
         }

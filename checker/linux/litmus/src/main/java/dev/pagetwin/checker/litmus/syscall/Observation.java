@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 

@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
-import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.List;
 import java.util.Locale;

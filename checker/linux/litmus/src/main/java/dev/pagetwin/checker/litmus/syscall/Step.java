@@ -97,8 +97,10 @@ public record Step(List<Call> calls) {
     private boolean orderedByOnePage() {
         List<Call> others =
                 calls.stream().skip(1).filter(call -> !call.type().invisible()).toList();
-        boolean observesNothing = calls.stream().noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS));
-        return observesNothing || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
+        boolean observesNothing = calls.stream()
+                .noneMatch(call -> call.type().access() || call.type().has(CallFlag.FILLS));
+        return observesNothing
+                || others.stream().allMatch(call -> call.type().access() && samePage(call, others.get(0)));
     }
 
     /**
@@ -109,7 +111,9 @@ public record Step(List<Call> calls) {
         if (first().type() != CallType.MUNMAP && !first().has(Arg.SHRINK)) {
             return false;
         }
-        long accessesOfProcess = calls.stream().filter(call -> call.type().access() && call.mm() == first().mm()).count();
+        long accessesOfProcess = calls.stream()
+                .filter(call -> call.type().access() && call.mm() == first().mm())
+                .count();
         return accessesOfProcess > 1;
     }
 

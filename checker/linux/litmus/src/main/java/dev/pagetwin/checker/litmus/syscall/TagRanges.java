@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
+import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 
 /**
@@ -50,7 +50,8 @@ final class TagRanges {
             if (access.fault() != expected) {
                 throw Violation.fault(call, i, access.fault(), expected);
             } else if (copied && writes) {
-                memory = withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, first), i);
+                memory =
+                        withTagsWritten(memory, pageRange, call.as(CallType.STG).with(Arg.GRANULE, first), i);
             } else if (copied) {
                 // Of a part of a page, only the first tag is judged.
                 Call read = first == 0 && !call.type().byGuest() ? call.as(CallType.READ) : call;

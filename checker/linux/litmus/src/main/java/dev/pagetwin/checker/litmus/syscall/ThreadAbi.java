@@ -26,12 +26,13 @@ public final class ThreadAbi {
 
     /** The positions of the fields in the argument of {@code PR_SET_TAGGED_ADDR_CTRL}. */
     private static final int PR_MTE_TCF_SHIFT = 1;
+
     private static final int PR_MTE_TAG_SHIFT = 3;
     private static final int PR_MTE_STORE_ONLY_SHIFT = 19;
 
     /** {@code mte.state} reads one of a thread's MTE settings. */
-    static final Rule STATE = returning(ThreadAbi::expectedState, ThreadAbi::stateText)
-            .limitedTo((memory, call) -> canShow(call));
+    static final Rule STATE =
+            returning(ThreadAbi::expectedState, ThreadAbi::stateText).limitedTo((memory, call) -> canShow(call));
 
     /**
      * {@code mte.access} makes one access under the thread's tag check mode. If the thread allows both modes, the CPU's

@@ -19,6 +19,7 @@ final class Userfaultfd {
     /** The page that {@code UFFDIO_COPY} copies from. */
     private static final Content SOURCE =
             Content.ZERO.with(Content.Field.DATA, 0, Content.GRANULES, unused -> Content.COPIED);
+
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(Vma::registered);
 
     /** Replaces the modes. A page that loses the mode for write protection may keep its PTE bit. */
@@ -79,8 +80,11 @@ final class Userfaultfd {
         String mode = call.word(Arg.MODE);
         return memory.update(call.range(), page -> {
             // Without the wp mode, the page may or may not lose its write protection.
-            Page after = mode.contains("wp") ? page : page.or(page.unregistered().values());
-            return after.with(Flag.UFFD_MISSING, mode.contains("missing")).with(Flag.UFFD_WP, mode.contains("wp")).with(Flag.UFFD_MINOR, mode.contains("minor"));
+            Page after =
+                    mode.contains("wp") ? page : page.or(page.unregistered().values());
+            return after.with(Flag.UFFD_MISSING, mode.contains("missing"))
+                    .with(Flag.UFFD_WP, mode.contains("wp"))
+                    .with(Flag.UFFD_MINOR, mode.contains("minor"));
         });
     }
 

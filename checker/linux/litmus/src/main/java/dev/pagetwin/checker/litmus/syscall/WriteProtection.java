@@ -62,7 +62,8 @@ final class WriteProtection {
         if (!async(memory) || !memory.alive(call.mm()) || !call.type().takes(Arg.VA)) {
             return memory;
         }
-        return memory.update(call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
+        return memory.update(
+                call.range(), page -> mayFaultForWrite(call, page.vma()) ? page.or(writable(memory, page)) : page);
     }
 
     private static boolean mayFaultForWrite(Call call, Vma vma) {

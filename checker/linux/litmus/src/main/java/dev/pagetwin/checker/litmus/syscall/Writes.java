@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.litmus.syscall;
 
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.page.Page;
 import dev.pagetwin.checker.litmus.syscall.page.Sets;
 import dev.pagetwin.checker.litmus.syscall.page.Value;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
-import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.page.Vma.Flag;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
@@ -62,7 +62,8 @@ final class Writes {
             return memory.set(pageRange, i -> new Page(vma, values)).writeFile(vma.offset(), 1, change);
         }
         Set<Content> contents = Sets.flatMap(values, value -> memory.contents(vma, value));
-        return memory.set(pageRange, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
+        return memory.set(
+                pageRange, i -> new Page(vma, Sets.map(contents, content -> Value.written(change.apply(content)))));
     }
 
     /** What a call stores into its i-th page. */
@@ -70,7 +71,10 @@ final class Writes {
         // Direct I/O writes the whole page: the data in one granule, and zeros in the others.
         if (call.type() == CallType.DIRECT_READ || call.is(Arg.IO, "direct")) {
             return content -> content.with(
-                    Field.DATA, 0, Content.GRANULES, granule -> granule == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
+                    Field.DATA,
+                    0,
+                    Content.GRANULES,
+                    granule -> granule == call.get(Arg.GRANULE) ? call.get(Arg.DATA) : 0);
         }
         boolean tags = call.type().takes(Arg.TAG);
         IntUnaryOperator value = granule -> call.written(i, granule);

@@ -52,7 +52,8 @@ public sealed interface LitmusEvidence {
             }
             Claim claim = unmet.claim();
             String signature = claim.text() + " in " + unmet.test().fileName();
-            TestResult.Location location = new TestResult.Location(unmet.test().name(), claim.line(), "Claim", List.of());
+            TestResult.Location location =
+                    new TestResult.Location(unmet.test().name(), claim.line(), "Claim", List.of());
             return result.withSignature(signature).withLocation(location);
         }
     }

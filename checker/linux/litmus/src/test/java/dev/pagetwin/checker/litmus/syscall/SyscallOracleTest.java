@@ -1,11 +1,11 @@
 package dev.pagetwin.checker.litmus.syscall;
 
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.pagetwin.checker.litmus.syscall.Observation.Access;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;

@@ -63,6 +63,7 @@ public final class BreachReport {
 
     /** Gives the call, the kernel stack and the CPU's properties for an event. */
     private final Function<MmuEvent, MmuTrace.Origin> origins;
+
     private final Symbols symbols;
     private final int pageSize;
 

@@ -38,7 +38,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class CallJudge {
     private static final int SIGKILL = 9;
-    
+
     // The results of a system call that has failed with these errors.
     private static final long EIO = -5;
     private static final long ENOMEM = -12;
@@ -88,7 +88,8 @@ final class CallJudge {
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
             this.passed = cached;
         } else {
-            this.passed = new Prefix(/* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* tables= */ null);
+            this.passed = new Prefix(
+                    /* steps= */ 0, /* calls= */ 0, SyscallOracle.initial(program.setup()), /* tables= */ null);
         }
     }
 

@@ -129,7 +129,7 @@ public record Failure(
         REPORT(Source.CRASH, "");
 
         private final Source source;
-        
+
         /** The words with which a title of this kind begins; empty if the title is the subject alone. */
         private final String text;
 
@@ -154,7 +154,8 @@ public record Failure(
 
     /** A failure that has no subject. */
     public static Failure of(Kind kind, int call, String message) {
-        return new Failure(kind, /* subject= */ "", call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
+        return new Failure(
+                kind, /* subject= */ "", call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
     }
 
     /** A state that breaks the invariant with this name. */
@@ -301,7 +302,8 @@ public record Failure(
 
     /** This failure with other {@link #raceStacks}. */
     public Failure withRaceStacks(List<String> lines) {
-        return new Failure(kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines), rule, counterFile);
+        return new Failure(
+                kind, subject, call, message, detail, mismatch, amount, List.copyOf(lines), rule, counterFile);
     }
 
     /** The kernel's report, and then the stacks of the races. */

@@ -57,7 +57,7 @@ final class LeakDetector {
      * Creates a detector for programs that run one after the other in one boot.
      *
      * @param idleUsage the runner's cache of the counters after a setup alone, to which this detector adds
-      */
+     */
     LeakDetector(Runner runner, Map<Call, Usage> idleUsage, List<Program> programs) {
         this.runner = runner;
         this.idleUsage = idleUsage;

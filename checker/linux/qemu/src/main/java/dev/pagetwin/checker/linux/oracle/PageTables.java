@@ -4,9 +4,9 @@ import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.MmuTrace;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import dev.pagetwin.spec.monitor.Descriptor;
@@ -58,6 +58,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
         /** Completes "it ..." in the message of a failure. */
         private final String text;
+
         private final String dataInvariant;
         private final String tagInvariant;
 

@@ -41,7 +41,8 @@ public final class PagingRules {
             EnumSet.of(Arg.UNCHECKED, Arg.HUGETLB, Arg.DEVICE, Arg.FAIL_NTH, Arg.RACE, Arg.KILL, Arg.LIMIT);
 
     /** The calls that keep a reference to a page, so that reclaim cannot free it. */
-    private static final Set<CallType> PINNING_CALLS = EnumSet.of(CallType.PIN, CallType.VMSPLICE, CallType.FILE_UDMABUF);
+    private static final Set<CallType> PINNING_CALLS =
+            EnumSet.of(CallType.PIN, CallType.VMSPLICE, CallType.FILE_UDMABUF);
 
     /** The swap devices that a program can fill up. */
     private static final Set<String> SMALL_SWAP_DEVICES = Set.of("tiny", "one-slot", "file");
@@ -152,6 +153,10 @@ public final class PagingRules {
      */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
         boolean isSmallPage = page.has("uptodate") && !page.has("head") && !page.has("tail");
-        return vma.has(Vma.Flag.LOCKED) && page.has("present") && isSmallPage && !page.has("zero") && !page.has("mlocked");
+        return vma.has(Vma.Flag.LOCKED)
+                && page.has("present")
+                && isSmallPage
+                && !page.has("zero")
+                && !page.has("mlocked");
     }
 }

@@ -72,6 +72,7 @@ public final class ProgramMonitor {
 
     /** The instructions that each run of the program may take. */
     private final long budget;
+
     private final Watcher watcher;
 
     /** Checks the rules for page tables and TLBs. Null until the first MMU event, which tells the CPU's BBM level. */
@@ -316,8 +317,8 @@ public final class ProgramMonitor {
         if (stillPrinting && pendingConsole.length() <= MAX_OUTPUT) {
             return null;
         }
-        Failure crash =
-                Crashes.find(slice, pendingConsole, /* call= */ 0, stack -> runner.symbols().stack(stack));
+        Failure crash = Crashes.find(
+                slice, pendingConsole, /* call= */ 0, stack -> runner.symbols().stack(stack));
         if (crash == null && log.length() < MAX_OUTPUT) {
             log.append(pendingConsole);
         }

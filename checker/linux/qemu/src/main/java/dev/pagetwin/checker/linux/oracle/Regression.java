@@ -6,14 +6,14 @@ import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
+import dev.pagetwin.checker.litmus.syscall.page.Content.Field;
 import java.util.ArrayList;
 import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
@@ -62,7 +62,8 @@ public final class Regression {
     private static boolean needsComparison(Program program, Call call, Observation seen) {
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
         // In an "unchecked" program, the specification does not judge what an access reads.
-        boolean uncheckedAccess = program.setup().has(Arg.UNCHECKED) && call.type().access();
+        boolean uncheckedAccess =
+                program.setup().has(Arg.UNCHECKED) && call.type().access();
         boolean shortRead = Compatibility.readsPagemap(call) && seen.result() < call.len();
         return unexpectedError || shortRead || uncheckedAccess || call.tagsAddress();
     }

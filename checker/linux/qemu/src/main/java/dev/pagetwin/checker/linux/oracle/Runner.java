@@ -196,7 +196,8 @@ public final class Runner implements AutoCloseable {
 
     /** The part of a setup that is fixed at boot. Programs can follow each other in one VM only if they agree in it. */
     public static Call bootSettings(Call setup) {
-        return DEFAULT_SETUP.with(Arg.CPUS, setup.get(Arg.CPUS))
+        return DEFAULT_SETUP
+                .with(Arg.CPUS, setup.get(Arg.CPUS))
                 .with(Arg.KMEM, setup.get(Arg.KMEM))
                 .with(Arg.RAM, setup.get(Arg.RAM));
     }

@@ -148,8 +148,8 @@ final class StateAbstraction {
         if (mapping.slot() != GuestState.NO_SLOT) {
             return new Pte.Swap(slotIdOf(mapping.slot()), mapping.exclusive());
         }
-        Pfn page =
-                Pfn.of(indexOfFirst(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
+        Pfn page = Pfn.of(
+                indexOfFirst(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
 
         Descriptor bits = MmuTrace.leaf(mapping.descriptor(), ANY_PAGE_SIZE);
         Prot prot = Prot.NONE;
@@ -160,7 +160,8 @@ final class StateAbstraction {
     }
 
     private SlotId slotIdOf(long entry) {
-        return SlotId.of(indexOfFirst(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
+        return SlotId.of(
+                indexOfFirst(guest.slots().size(), i -> guest.slots().get(i).entry() == entry));
     }
 
     private static int indexOfFirst(int size, IntPredicate test) {
@@ -184,10 +185,14 @@ final class StateAbstraction {
         // If the guest has no frames or no slots, the machine has a placeholder, whose counts are 0.
         IdMap<Pfn, Integer> references = IdMap.of(
                 pfns,
-                id -> frames.isEmpty() ? 0 : (int) Math.min(frames.get(id.index()).references(), machine.references(id)));
-        IdMap<Pfn, Integer> mapCounts = IdMap.of(pfns, id -> frames.isEmpty() ? 0 : (int) frames.get(id.index()).mapcount());
+                id -> frames.isEmpty()
+                        ? 0
+                        : (int) Math.min(frames.get(id.index()).references(), machine.references(id)));
+        IdMap<Pfn, Integer> mapCounts = IdMap.of(
+                pfns, id -> frames.isEmpty() ? 0 : (int) frames.get(id.index()).mapcount());
         IdMap<SlotId, Integer> swapCounts = IdMap.of(
-                machine.bounds().slotIds(), id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count());
+                machine.bounds().slotIds(),
+                id -> slots.isEmpty() ? 0 : (int) slots.get(id.index()).count());
         return new Accounting(references, mapCounts, swapCounts, IdMap.empty(List.of()), freeSlotsWithTags(slots));
     }
 

@@ -148,7 +148,8 @@ public record StateChecks(
             }
             addCounts(PMD_MAPS_ONE_FOLIO.name(), checks, reached);
             if (!checks.broken().isEmpty()) {
-                return failure(call, PMD_MAPS_ONE_FOLIO.name(), describe(guest, mapping), PMD_MAPS_ONE_FOLIO.sentence());
+                return failure(
+                        call, PMD_MAPS_ONE_FOLIO.name(), describe(guest, mapping), PMD_MAPS_ONE_FOLIO.sentence());
             }
         }
         return null;

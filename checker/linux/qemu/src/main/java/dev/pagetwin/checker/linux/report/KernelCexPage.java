@@ -32,7 +32,6 @@ import java.util.stream.Stream;
  * components of the private records by name.
  */
 public final class KernelCexPage {
-    
 
     /**
      * A row of the table: one call, or calls that race.
@@ -180,7 +179,8 @@ public final class KernelCexPage {
                 throw new IllegalArgumentException("undefined call: " + step.first());
             }
 
-            boolean fails = failingCall >= number && failingCall < number + step.calls().size();
+            boolean fails =
+                    failingCall >= number && failingCall < number + step.calls().size();
             List<CallLine> calls = new ArrayList<>();
             for (Call call : step.calls()) {
                 calls.add(new CallLine(number, call.toString(), /* racing= */ !calls.isEmpty(), number == failingCall));

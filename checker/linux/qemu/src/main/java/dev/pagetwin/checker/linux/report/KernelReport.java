@@ -138,7 +138,9 @@ public record KernelReport(
      */
     private List<String> forTerminal() {
         if (verdict() == Verdict.PASS && !patch.isEmpty()) {
-            List<Note> specific = notes.stream().filter(note -> note.relevance() == Relevance.THIS_RUN).toList();
+            List<Note> specific = notes.stream()
+                    .filter(note -> note.relevance() == Relevance.THIS_RUN)
+                    .toList();
             return withNotes(specific).briefLines();
         }
         if (tests.stream().noneMatch(TestResult::isNewFailure)) {
@@ -341,7 +343,8 @@ public record KernelReport(
                         patch,
                         lastLine.text(),
                         problems(),
-                        RunPage.Section.ofOutcomes(tests), header,
+                        RunPage.Section.ofOutcomes(tests),
+                        header,
                         changes(),
                         Objects.requireNonNullElse(coverage, CoverageReport.EMPTY),
                         lines(/* brief= */ true, List.of()),

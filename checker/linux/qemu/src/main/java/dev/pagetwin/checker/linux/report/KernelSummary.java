@@ -15,13 +15,10 @@ import dev.pagetwin.checker.linux.guest.calls.Promise;
 import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.oracle.PageTables;
 import dev.pagetwin.checker.linux.oracle.ReplayEnd;
-import dev.pagetwin.checker.linux.oracle.StateChecks;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelReport.Note;
 import dev.pagetwin.checker.linux.report.KernelReport.Relevance;
-import dev.pagetwin.checker.linux.search.Counter;
 import dev.pagetwin.checker.linux.search.CounterGroup;
 import dev.pagetwin.checker.linux.search.JobResult;
 import dev.pagetwin.checker.linux.search.Statistics;
@@ -41,7 +38,6 @@ import dev.pagetwin.checker.linux.verdict.SeriesEvidence.ChangedOrdering;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import dev.pagetwin.checker.litmus.OutcomeTable;
 import dev.pagetwin.spec.monitor.HardwareRules;
-import dev.pagetwin.spec.monitor.MmuRule;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,12 +47,10 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -217,7 +211,9 @@ public final class KernelSummary {
         MonitorNotes.addTo(this, counters);
         describePromises();
         if (unreplayableCount > 0) {
-            background(Topic.SKIPPED, Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
+            background(
+                    Topic.SKIPPED,
+                    Phrases.count(unreplayableCount, "counterexample") + " that this kernel cannot replay");
         }
         List<String> accepted = results.stream()
                 .filter(test -> test.isNewFailure() && context.baseline().accepts(test.signature()))
@@ -315,8 +311,6 @@ public final class KernelSummary {
         return passed == 0 ? "not checked" : Phrases.count(passed, "call") + " passed";
     }
 
-    
-
     /** Sets the description of the search, and adds its counters. */
     public void addSearch(KernelReport.Searched search, Statistics counts) {
         searched = search;
@@ -378,8 +372,6 @@ public final class KernelSummary {
     public void detail(Topic topic, String text) {
         notes.add(new Note(topic, text, Relevance.DETAIL));
     }
-
-    
 
     /** Adds an error about a file. The text starts with its path. */
     public void reportFileError(String text) {
@@ -481,7 +473,8 @@ public final class KernelSummary {
      *
      * @param gate the coverage that {@code --fail-under} demands
      */
-    public List<TestResult> addCoverage(List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
+    public List<TestResult> addCoverage(
+            List<TestResult> results, CoverageReport measured, CoverageGate gate, Stop stop) {
         if (endedAtBoot) {
             coverage = withoutGaps(measured);
             line(Topic.COVERAGE, "unknown, since the run ended at boot");
@@ -489,14 +482,15 @@ public final class KernelSummary {
         }
         // An interrupted run has not got to all code, so it cannot say what never runs.
         boolean interrupted = stop.requested();
-        CoverageReport report =
-                interrupted ? withoutGaps(measured) : measured;
+        CoverageReport report = interrupted ? withoutGaps(measured) : measured;
         TestResult judged = VerdictTable.judge(new LineCoverage(gate, report));
         line(Topic.COVERAGE, report.summary() + (interrupted ? "; the run was interrupted" : ""));
         coverage = report;
         boolean passes = judged.verdict() == Verdict.PASS && results.stream().noneMatch(TestResult::isNewFailure);
         describeUntestedLines(report, passes, interrupted);
-        return interrupted ? results : Stream.concat(results.stream(), Stream.of(judged)).toList();
+        return interrupted
+                ? results
+                : Stream.concat(results.stream(), Stream.of(judged)).toList();
     }
 
     /** Records that the run ended before any test could start. The coverage is then unknown. */

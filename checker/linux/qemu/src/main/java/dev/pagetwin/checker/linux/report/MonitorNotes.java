@@ -39,7 +39,8 @@ final class MonitorNotes {
         for (MmuRule rule : MmuRule.values()) {
             noteCount(summary, Topic.MONITORS, checks.getOrDefault(rule.title(), 0L), rule.title());
         }
-        counters.group(CounterGroup.EXEMPTION).forEach((name, count) -> noteCount(summary, Topic.EXEMPTED, count, name));
+        counters.group(CounterGroup.EXEMPTION)
+                .forEach((name, count) -> noteCount(summary, Topic.EXEMPTED, count, name));
         PageTables.CHECKED.forEach(name -> noteCount(summary, Topic.MONITORS, invariants.getOrDefault(name, 0L), name));
         if (counters.get(Counter.STATES) > 0) {
             String format = "%,d read; left out: %,d not at rest, and those with two CPUs";

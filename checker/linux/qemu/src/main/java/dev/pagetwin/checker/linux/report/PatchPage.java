@@ -60,8 +60,6 @@ public record PatchPage(
 
     private static final int TAB_WIDTH = 8;
 
-    
-
     /** A line of the diff. The first line of a hunk has the {@code anchor} that the list of hunks links to. */
     private record DiffRow(String look, String anchor, String text) {}
 
@@ -85,7 +83,10 @@ public record PatchPage(
         model.put("look", problems.isEmpty() ? "ran" : "verdict");
         model.put(
                 "problems",
-                problems.stream().filter(this::isUnfolded).map(PatchPage::testEntry).toList());
+                problems.stream()
+                        .filter(this::isUnfolded)
+                        .map(PatchPage::testEntry)
+                        .toList());
         List<Test> folded = problems.stream()
                 .filter(test -> !isUnfolded(test))
                 .map(PatchPage::testEntry)

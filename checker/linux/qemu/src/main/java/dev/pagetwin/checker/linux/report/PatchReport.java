@@ -138,7 +138,8 @@ public record PatchReport(Series series, RunContext context) {
                 .thenComparing(hunk -> hunk.count(Status.RAN));
         return ran.hunks().stream()
                 .max(byLikelihood)
-                .map(hunk -> test.withLocation(new TestResult.Location(hunk.file().path(), firstLineThatRan(hunk), rule, List.of())))
+                .map(hunk -> test.withLocation(
+                        new TestResult.Location(hunk.file().path(), firstLineThatRan(hunk), rule, List.of())))
                 .orElse(test);
     }
 

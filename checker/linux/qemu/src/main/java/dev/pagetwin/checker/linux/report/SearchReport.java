@@ -93,12 +93,16 @@ public record SearchReport(
                     summary,
                     transitions.stream().filter(Comparison::needsComparison).count(),
                     "transitions with a difference that was not confirmed");
-            noteLeftOut(summary, confirmedDifferences.timed(), "transitions whose differences depend on timing or on page frames");
+            noteLeftOut(
+                    summary,
+                    confirmedDifferences.timed(),
+                    "transitions whose differences depend on timing or on page frames");
         }
 
         Supplier<Record> json = json(transitions, states, behaviourChanges);
-        Supplier<Record> matrix = () ->
-                Matrix.of(Redaction.transitions(transitions, ofBase), confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
+        Supplier<Record> matrix = () -> Matrix.of(
+                Redaction.transitions(transitions, ofBase),
+                confirmedDifferences == null ? List.of() : confirmedDifferences.changes());
         summary.addSearch(
                 new KernelReport.Searched(extent(), json, matrix),
                 corpus.total().statistics());
@@ -128,8 +132,7 @@ public record SearchReport(
         summary.line(Topic.TESTED, format.formatted("strategy", "run", "", "possible", "steps"));
         for (Row row : rows) {
             // A complete search has made all calls that the executor can.
-            long possible =
-                    isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
+            long possible = isExhaustive() && row.strategy() == Strategy.DIRECTED ? row.run() : row.possible();
             summary.line(
                     Topic.TESTED,
                     format.formatted(
@@ -166,7 +169,8 @@ public record SearchReport(
                     Topic.LEFT_OUT,
                     "races" + (depth > 1 ? "; before the last call, all but those that build states" : ""));
         }
-        noteLeftOut(summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
+        noteLeftOut(
+                summary, count(transitions, Result.MISSED_PATCH), "read-backs after calls that did not run the patch");
         noteLeftOut(summary, count(transitions, Result.ABANDONED), "transitions that ended early");
         noteLeftOut(
                 summary,
@@ -247,7 +251,8 @@ public record SearchReport(
         for (Transition transition : transitions) {
             StartState start = transition.from().start();
             start.values().forEach(unreached::remove);
-            boolean observesStartState = transition.after().depth() == 0 && !transition.pages().isEmpty();
+            boolean observesStartState =
+                    transition.after().depth() == 0 && !transition.pages().isEmpty();
             if (observesStartState) {
                 start.values().stream().filter(start::tests).forEach(unconfirmed::add);
                 start.confirmedBy(transition.pages()).stream()
@@ -263,7 +268,8 @@ public record SearchReport(
             summary.detail(Topic.LEFT_OUT, names(unreached));
         }
         if (!unconfirmed.isEmpty()) {
-            summary.detail(Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
+            summary.detail(
+                    Topic.SKIPPED, names(unconfirmed) + ": did not arise in the start states that were observed");
         }
     }
 
@@ -289,7 +295,8 @@ public record SearchReport(
                         Counter.IN_FLUSH)
                 .forEach(counter ->
                         summary.detail(Topic.SEARCHED, counter.label() + ": " + withCommas(counts.get(counter))));
-        boolean couldRaceOnTwoCpus = ran(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
+        boolean couldRaceOnTwoCpus =
+                ran(Strategy.RACES) && corpus.kernels().features().has(Feature.TWO_CPUS);
         if (depth == 0 && isFinished() && couldRaceOnTwoCpus && counts.get(Counter.ON_TWO_CPUS) == 0) {
             summary.background(Topic.SKIPPED, Feature.TWO_CPUS + ": not reached within the budget");
         }

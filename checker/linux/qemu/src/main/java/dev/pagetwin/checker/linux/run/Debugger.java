@@ -142,8 +142,9 @@ public final class Debugger {
         }
         List<Path> files = gdb.files();
         if (files.isEmpty()) {
-            Predicate<String> isMm =
-                    MM_SOURCES.asMatchPredicate().and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
+            Predicate<String> isMm = MM_SOURCES
+                    .asMatchPredicate()
+                    .and(UNINTERESTING_SOURCES.asMatchPredicate().negate());
             files = tree.stacks().files(functions).values().stream()
                     .filter(file -> tree.changedFiles().contains(file) || isMm.test(file))
                     .filter(file -> file.endsWith(".c"))

@@ -109,7 +109,8 @@ public record FailurePages(KernelRun run) {
                     finding, savedAfter, ShownKernel.of(run.runner(), vm), ShownKernel.of(base, baseVm), stop);
         }
         boolean needsLayout = vm.layout().equals(Layout.NONE) && vm.monitored();
-        return needsLayout ? readStockKernel(finding, savedAfter, vm, stop)
+        return needsLayout
+                ? readStockKernel(finding, savedAfter, vm, stop)
                 : StateTable.read(finding, savedAfter, ShownKernel.of(run.runner(), vm), null, stop);
     }
 
@@ -122,7 +123,8 @@ public record FailurePages(KernelRun run) {
         Runner withoutLayout = run.runner();
         VmConfig vmWithLayout;
         try {
-            vmWithLayout = vm.withLayout(withoutLayout.image().remembered(Layout.class, () -> StockLayout.read(withoutLayout)));
+            vmWithLayout = vm.withLayout(
+                    withoutLayout.image().remembered(Layout.class, () -> StockLayout.read(withoutLayout)));
         } catch (Unsupported | GuestException | Runner.Crash e) {
             withoutLayout.close();
             return StateTable.read(

@@ -62,11 +62,16 @@ record IndexCache(KernelRun run) {
 
     /** Searches the base with the default seed, so that one index serves every {@code --seed}. */
     private Index buildIndex(
-            Campaign baseCampaign, List<KernelFunction> functions, List<KernelInput> counterexamples, SearchBudget budget) {
+            Campaign baseCampaign,
+            List<KernelFunction> functions,
+            List<KernelInput> counterexamples,
+            SearchBudget budget) {
         // The index needs VMs of its own, since the run's VMs of the base report the code that this patch changes.
         try (VmPool vms = new VmPool(baseCampaign.vm())) {
-            IndexBuilder builder = new IndexBuilder(functions, run.context().progress(), run.context().stop());
-            Corpus baseCorpus = new Corpus(new Kernels(baseCampaign.kernel(), Patch.NONE, vms, /* base= */ null), /* indexing= */ true);
+            IndexBuilder builder = new IndexBuilder(
+                    functions, run.context().progress(), run.context().stop());
+            Corpus baseCorpus = new Corpus(
+                    new Kernels(baseCampaign.kernel(), Patch.NONE, vms, /* base= */ null), /* indexing= */ true);
             Dice dice = new Dice(SearchSettings.DEFAULT_SEED);
             List<StartState> starts = baseCorpus.validStartStates().covering(dice.split());
             run.releaseVms();

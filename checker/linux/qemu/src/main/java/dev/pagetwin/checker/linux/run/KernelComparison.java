@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.run;
 
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.litmus.JointTable;
@@ -59,8 +58,8 @@ public final class KernelComparison implements OpenKernel {
                 : designs.addTo(tables, tests.litmus(), context);
         RunResult designResult = added.run();
         List<ColumnResult> columnResults = new ArrayList<>(added.columns());
-        kernelSummaries.forEach((name, kernel) ->
-                kernel.tests().forEach(test -> columnResults.add(new ColumnResult(name, test))));
+        kernelSummaries.forEach(
+                (name, kernel) -> kernel.tests().forEach(test -> columnResults.add(new ColumnResult(name, test))));
 
         KernelSummary summary = new KernelSummary();
         tables.forEach((test, table) -> {
@@ -95,7 +94,8 @@ public final class KernelComparison implements OpenKernel {
         summary.divertTables(table -> tables.computeIfAbsent(table.test().name(), test -> new JointTable())
                 .add(name, table));
         try {
-            KernelRun.run(target, guests.runner(target.vm()), null, namedContext, summary, run -> tests.run(run, null, 1));
+            KernelRun.run(
+                    target, guests.runner(target.vm()), null, namedContext, summary, run -> tests.run(run, null, 1));
         } finally {
             guests.release();
         }

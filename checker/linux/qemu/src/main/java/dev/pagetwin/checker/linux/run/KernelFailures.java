@@ -131,7 +131,8 @@ public record KernelFailures(KernelTarget target, Capabilities kernel, RunContex
         if (!written) {
             return test.withDetail(cex(finding, file).print());
         }
-        TestResult.Location firstLine = new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
+        TestResult.Location firstLine =
+                new TestResult.Location(file.toString(), 1, finding.failure().title(), List.of());
         return test.withCounterexample(file).withLocation(firstLine);
     }
 

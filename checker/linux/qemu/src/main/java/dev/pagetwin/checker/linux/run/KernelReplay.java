@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.Code;
@@ -10,20 +9,14 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Redaction;
-import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.search.replay.Replayer;
 import dev.pagetwin.checker.linux.triage.Bug;
 import dev.pagetwin.checker.linux.triage.Judgement;
-import dev.pagetwin.checker.linux.triage.Shrinker;
 import dev.pagetwin.checker.linux.triage.compare.Change;
-import dev.pagetwin.checker.linux.verdict.ReplayEvidence.NothingToShrink;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedChange;
 import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ReplayedFile;
-import dev.pagetwin.checker.linux.verdict.ReplayEvidence.ShrunkFile;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
-import dev.pagetwin.checker.model.cex.Counterexamples;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -164,7 +157,8 @@ public final class KernelReplay {
         run.releaseVms();
         String patchedValue = Change.valueOn(runner.image(), change);
         String baseValue = base == null ? patchedValue : Change.valueOn(base.image(), change);
-        ReplayedChange evidence = new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, base != null, strict);
+        ReplayedChange evidence =
+                new ReplayedChange(input.name(), change.failure(), patchedValue, baseValue, base != null, strict);
         TestResult test = VerdictTable.judge(evidence).withDetail(evidence.endedEarly() ? "" : listing);
         if (evidence.differs()) {
             summary.addComparison(List.of(test), strict);

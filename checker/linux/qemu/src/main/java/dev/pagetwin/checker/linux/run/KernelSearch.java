@@ -1,11 +1,9 @@
 package dev.pagetwin.checker.linux.run;
 
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.guest.vm.VmPool;
 import dev.pagetwin.checker.linux.oracle.KernelFunction;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.SearchReport;
@@ -13,7 +11,6 @@ import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.Corpus;
 import dev.pagetwin.checker.linux.search.Engine;
 import dev.pagetwin.checker.linux.search.Index;
-import dev.pagetwin.checker.linux.search.IndexBuilder;
 import dev.pagetwin.checker.linux.search.Kernels;
 import dev.pagetwin.checker.linux.search.Patch;
 import dev.pagetwin.checker.linux.search.Scheduler;
@@ -40,7 +37,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
-import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -63,7 +59,6 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public final class KernelSearch {
     /** The share of the remaining progress bar that the early search without the index takes. */
     private static final double EARLY_PROGRESS = 0.05;
-
 
     /** The share of the remaining progress bar that the main search takes. */
     private static final double SEARCH_PROGRESS = 0.85;
@@ -149,7 +144,6 @@ public final class KernelSearch {
                 new Kernels(run.features(), patch, run.runner().image(), unpatched == null ? null : unpatched.image());
         this.validStarts = new StartStates(run.features());
 
-
         // A resumed search reuses its saved seed, unless the user gives one.
         Path resume = target.search().resume();
         // The results may show security bugs, so they go to a subdirectory that only the user can read.
@@ -234,7 +228,11 @@ public final class KernelSearch {
 
     /** Prepares a search of {@code check}, with or without the index. */
     private Search planCheck(
-            @Nullable Tree tree, @Nullable Index index, List<KernelInput> counterexamples, List<StartState> starts, Dice dice) {
+            @Nullable Tree tree,
+            @Nullable Index index,
+            List<KernelInput> counterexamples,
+            List<StartState> starts,
+            Dice dice) {
         Set<Strategy> chosen = target.search().strategies();
         // The index knows which counterexamples take no path of their own through the changed functions.
         Set<String> redundant = index != null && chosen.contains(Strategy.DIRECTED)
@@ -246,10 +244,12 @@ public final class KernelSearch {
         // a share of their own, which comes first.
         boolean prefersRelated = index == null && chosen.contains(Strategy.REPLAY);
         Set<String> functions = tree != null && prefersRelated ? tree.sourceFunctions : Set.of();
-        List<KernelInput> related =
-                counterexamples.stream().filter(input -> input.endsIn(functions)).toList();
-        List<KernelInput> others =
-                counterexamples.stream().filter(input -> !input.endsIn(functions)).toList();
+        List<KernelInput> related = counterexamples.stream()
+                .filter(input -> input.endsIn(functions))
+                .toList();
+        List<KernelInput> others = counterexamples.stream()
+                .filter(input -> !input.endsIn(functions))
+                .toList();
         SearchPlan plan = new SearchPlan(
                 new Corpus(kernels, /* indexing= */ false), starts, seedTransitions(tree, index), others, dice);
         List<Scheduler.Share> shares = new ArrayList<>(plan.forCheck(chosen, redundant, changedFiles));
@@ -344,7 +344,8 @@ public final class KernelSearch {
      *
      * @param depth the depth of an exploration; 0 for a check
      */
-    private void runAndReport(Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
+    private void runAndReport(
+            Search search, SearchBudget budget, Triage triage, int depth, ChangeResults.Policy policy) {
         Corpus corpus = search.corpus;
         run.releaseVms();
         OverallProgress.stage(context, SEARCH_PROGRESS);

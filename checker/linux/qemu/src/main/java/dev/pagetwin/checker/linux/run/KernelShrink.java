@@ -52,7 +52,13 @@ public record KernelShrink(KernelRun run) {
                 && (judgement instanceof Judgement.New || original.failure().source() == Failure.Source.BASE);
         if (!judgeHasShrunk) {
             // The judge hardly shrinks a known bug, but here the user has asked for that. Accept any smaller program.
-            shrunk = Shrinker.shrink(run.runner(), run.features(), run.context().stop(), original, /* wanted= */ smaller -> true, /* looksKnown= */ smaller -> false);
+            shrunk = Shrinker.shrink(
+                    run.runner(),
+                    run.features(),
+                    run.context().stop(),
+                    original,
+                    /* wanted= */ smaller -> true,
+                    /* looksKnown= */ smaller -> false);
         }
         if (hasBase) {
             run.summary().line(Topic.BASE, describeBase(judgement));
@@ -80,7 +86,10 @@ public record KernelShrink(KernelRun run) {
                 : String.valueOf(input.getFileName());
         Path output = failures.path(shrunk, name);
         ShrunkFile evidence = new ShrunkFile(
-                output, shrunk.program().calls().size(), original.program().calls().size(), failures.write(shrunk, output));
+                output,
+                shrunk.program().calls().size(),
+                original.program().calls().size(),
+                failures.write(shrunk, output));
         run.summary().add(evidence);
         if (evidence.written()) {
             run.summary().line(Topic.SHRUNK, evidence.message());

@@ -50,7 +50,11 @@ public record KernelTarget(
         return new OpenKernel() {
             @Override
             public RunResult run(UserTests tests, RunContext context) {
-                return runOn(guests, context, run -> tests.run(run, /* built= */ null, /* share= */ 1), UserTests.PASSED)
+                return runOn(
+                                guests,
+                                context,
+                                run -> tests.run(run, /* built= */ null, /* share= */ 1),
+                                UserTests.PASSED)
                         .brief();
             }
 

@@ -93,7 +93,9 @@ final class LitmusRun {
 
         @Override
         public void at(String activity, long done, long total) {
-            run.context().progress().at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
+            run.context()
+                    .progress()
+                    .at(test.fileName() + (watchesBase ? " on the base, " : ", ") + activity, done, total);
         }
 
         @Override
@@ -156,7 +158,12 @@ final class LitmusRun {
         Runner base = run.base();
         VmConfig baseVm = run.target().base();
         try (Engine engine = openEngine(run.target().vm(), run.runner(), baseVm, base)) {
-            Sweep tested = new Sweep(run.runner(), run.features(), engine, new Watcher(/* watchesBase= */ false), /* checksLeaks= */ true);
+            Sweep tested = new Sweep(
+                    run.runner(),
+                    run.features(),
+                    engine,
+                    new Watcher(/* watchesBase= */ false),
+                    /* checksLeaks= */ true);
             OverallProgress.stage(run.context(), base == null ? share : share / 2);
             tested.run(test.cases(), exhaustive);
             if (base == null || baseVm == null || triage.endedEarly()) {
@@ -171,7 +178,8 @@ final class LitmusRun {
     /** Runs the test on the base, and confirms its differences from the {@code tested} kernel. */
     private Sweep sweepBase(VmConfig vm, Runner base, Sweep tested, boolean exhaustive) {
         try (Engine engine = withDiskCache(vm, openEngine(vm, base, null, null))) {
-            Sweep unpatched = new Sweep(base, run.features(), engine, new Watcher(/* watchesBase= */ true), /* checksLeaks= */ false);
+            Sweep unpatched = new Sweep(
+                    base, run.features(), engine, new Watcher(/* watchesBase= */ true), /* checksLeaks= */ false);
             unpatched.run(test.cases(), exhaustive);
             if (!exhaustive) {
                 // Each sweep was only a sample, so each looks for the outcomes that only the other has seen.

@@ -226,6 +226,10 @@ record SweptTest(
     /** The result of a test whose runs have met no new bug. */
     private TestResult verdictByOutcomes(List<TestResult> unmetClaims) {
         return LitmusVerdicts.judge(new Outcomes(
-                table, unmetClaims, table.tested().results().runs(), triage.endedEarly(), LitmusEvidence.ModelLimits.NONE));
+                table,
+                unmetClaims,
+                table.tested().results().runs(),
+                triage.endedEarly(),
+                LitmusEvidence.ModelLimits.NONE));
     }
 }

@@ -213,7 +213,8 @@ final class Triage implements Scheduler.Listener {
         if (!soleFailureWithoutBase && !sameOnBase) {
             return false;
         }
-        return bugs.all().stream().anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
+        return bugs.all().stream()
+                .anyMatch(bug -> bug.known() && bug.signature().covers(ours.signature()));
     }
 
     /** Records a failure that only the base has shown. The patch may have fixed it. */

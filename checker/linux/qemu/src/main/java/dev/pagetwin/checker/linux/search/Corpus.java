@@ -82,6 +82,7 @@ public final class Corpus {
     private final Kernels kernels;
     /** Whether the search only builds an {@link Index}. */
     private final boolean indexing;
+
     private final StartStates validStartStates;
     /** The coverage and the statistics of all jobs so far. */
     private final JobResult total = JobResult.empty();
@@ -119,6 +120,7 @@ public final class Corpus {
 
     /** The states in which a race has passed. */
     private final Set<State> racedStates = new HashSet<>();
+
     private final DifferingStates differingStates = new DifferingStates();
 
     /** The steps of budget that were spent when a plain call last took a new path through the patch. */
@@ -225,7 +227,8 @@ public final class Corpus {
     /** Updates what is known about how near calls have come to the patch. */
     private void recordReach(Transition transition, Distance distance, Code executed) {
         if (!transition.hasDifferences()) {
-            nearestDistanceByCall.merge(transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
+            nearestDistanceByCall.merge(
+                    transition.move().kind(), distance, BinaryOperator.minBy(Comparator.naturalOrder()));
         }
         if (!transition.idle() && transition.plain()) {
             executed.within(kernels.patch().changed()).addTo(changedCodeRunPlainly);
@@ -279,7 +282,8 @@ public final class Corpus {
             }
         }
         if (newCode) {
-            boolean isNewInChangedFunction = executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
+            boolean isNewInChangedFunction =
+                    executed.within(kernels.patch().functions()).addTo(codeInChangedFunctions);
             novelties.add(isNewInChangedFunction ? Novelty.NEW_PATH : Novelty.NEW_DETAIL);
         }
         return novelties;

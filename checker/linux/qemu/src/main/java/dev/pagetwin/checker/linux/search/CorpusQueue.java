@@ -75,6 +75,7 @@ public final class CorpusQueue {
         final List<Group> groups;
         /** The {@link Transition#size}, computed once. */
         final int size;
+
         int turns;
 
         Item(Corpus.Entry entry) {
@@ -91,9 +92,11 @@ public final class CorpusQueue {
     private final Corpus corpus;
     /** Selects the transitions that the queue's source can use. */
     private final Predicate<Transition> wanted;
+
     private final int maxTurns;
     /** The wanted entries that have turns left. */
     private final List<Item> items = new ArrayList<>();
+
     private final Map<Group, List<Item>> itemsByGroup = new LinkedHashMap<>();
     private final Map<Group, Integer> turnsByGroup = new HashMap<>();
     private final int[] turnsByCallType = new int[CallType.values().length];

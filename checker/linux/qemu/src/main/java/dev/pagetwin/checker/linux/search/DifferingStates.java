@@ -91,8 +91,8 @@ public final class DifferingStates {
      */
     private record AwaitingPagingRules(State state, Rank rank, int number) {}
 
-    private final Queue<AwaitingPagingRules> awaitingPagingRules =
-            new PriorityQueue<>(Comparator.comparing(AwaitingPagingRules::rank).thenComparingInt(AwaitingPagingRules::number));
+    private final Queue<AwaitingPagingRules> awaitingPagingRules = new PriorityQueue<>(
+            Comparator.comparing(AwaitingPagingRules::rank).thenComparingInt(AwaitingPagingRules::number));
     /** Every state that has ever been in {@link #awaitingPagingRules}, so that none is checked twice. */
     private final Set<State> queuedForPagingRules = new HashSet<>();
 
@@ -126,7 +126,8 @@ public final class DifferingStates {
         // The state before the last call, if the kernels differed there already. This state then continues its chain.
         DifferingState earlier = state.depth() == 0 ? null : byState.get(state.before());
         if (earlier != null && !earlier.differing.equals(difference.differing())) {
-            movesByChangedDifference.computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
+            movesByChangedDifference
+                    .computeIfAbsent(earlier.differing, absent -> new LinkedHashSet<>())
                     .add(state.last());
         }
         int calls = earlier == null ? 0 : earlier.calls + 1;

@@ -80,6 +80,7 @@ public final class IndexBuilder implements Scheduler.Listener {
         final List<Candidate> withNewFeature = new ArrayList<>();
         /** The features of all candidates on this path so far. */
         final BitSet features = new BitSet();
+
         Candidate cheapest;
         /** Whether this path was the first to run some instruction. */
         boolean ranNewCode;
@@ -109,6 +110,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     private final List<KernelFunction> functions;
     /** The first instruction of each of the {@link #functions}, for a binary search. */
     private final int[] functionStarts;
+
     private final Progress progress;
     private final Stop stop;
 
@@ -258,7 +260,9 @@ public final class IndexBuilder implements Scheduler.Listener {
         }
         List<String> texts =
                 programNumbers.keySet().stream().map(State::toString).toList();
-        int[] positions = passingCounterexamples.stream().mapToInt(counterexamples::indexOf).toArray();
+        int[] positions = passingCounterexamples.stream()
+                .mapToInt(counterexamples::indexOf)
+                .toArray();
         return new Index(texts, positions, rows, List.copyOf(failuresByTitle.values()));
     }
 }

@@ -120,7 +120,10 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();
-        worker.report(earlier, new Outcome(outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, null), null);
+        worker.report(
+                earlier,
+                new Outcome(outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, null),
+                null);
         return !failuresAfterLastCall.isEmpty();
     }
 }

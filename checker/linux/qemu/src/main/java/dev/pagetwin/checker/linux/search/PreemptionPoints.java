@@ -112,12 +112,14 @@ public record PreemptionPoints(
     private static NavigableMap<Integer, Integer> driftByTime(Profile recorded, Profile real) {
         Map<Integer, Deque<Integer>> realTimesByContext = new HashMap<>();
         real.points()
-                .forEach(point -> realTimesByContext.computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
+                .forEach(point -> realTimesByContext
+                        .computeIfAbsent(point.context(), unused -> new ArrayDeque<>())
                         .add(point.delay()));
         NavigableMap<Integer, Integer> drift = new TreeMap<>(Map.of(0, 0));
         for (Trace.Point point : recorded.points()) {
-            Integer time =
-                    realTimesByContext.getOrDefault(point.context(), new ArrayDeque<>()).poll();
+            Integer time = realTimesByContext
+                    .getOrDefault(point.context(), new ArrayDeque<>())
+                    .poll();
             if (time != null) {
                 drift.put(point.delay(), time - point.delay());
             }

@@ -150,7 +150,8 @@ public final class Scheduler {
     /** Submits the jobs that are due on top of the budget, and then as many other jobs as may run at a time. */
     private void submitJobs(long limit, Engine engine) {
         // Towards the end, only jobs that will still run are planned.
-        long maxRunningJobs = Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.STEPS_PER_JOB / 2);
+        long maxRunningJobs =
+                Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.STEPS_PER_JOB / 2);
         for (Account account : accounts) {
             // The weight of a source that does not steer the search is a percentage of the search's steps.
             boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();

@@ -141,8 +141,8 @@ public final class Subject {
             Program withCounterReads = path.then(counterReads(whole, callNumber));
             if (!withCounterReads.equals(path)) {
                 outcome = resume(path, withCounterReads);
-                countersBefore =
-                        Behaviour.of(withCounterReads, outcome.trace(), callNumber, Map.of()).counters();
+                countersBefore = Behaviour.of(withCounterReads, outcome.trace(), callNumber, Map.of())
+                        .counters();
             }
         }
         if (outcome.paused()) {
@@ -160,7 +160,8 @@ public final class Subject {
         return program.calls().stream()
                 .skip(callNumber)
                 .filter(call -> call.is(Arg.VIEW, "system"))
-                .map(call -> call.with(Arg.MM, program.calls().get(callNumber - 1).mm()))
+                .map(call ->
+                        call.with(Arg.MM, program.calls().get(callNumber - 1).mm()))
                 .toList();
     }
 

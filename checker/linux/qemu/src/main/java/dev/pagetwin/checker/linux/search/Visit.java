@@ -216,7 +216,8 @@ public final class Visit {
         Reach reach = Reach.of(worker.kernels().patch(), code, trace.branches());
         int steps = (int) (trace.instructions() / SearchBudget.STEP_INSTRUCTIONS);
         // MISSED_PATCH is only a placeholder. The caller sets the real result.
-        Transition transition = new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
+        Transition transition =
+                new Transition(state, move, after.program(), reach, steps, Result.MISSED_PATCH, List.of(), List.of());
         return new MadeCall(transition, after, outcome, code);
     }
 
@@ -269,8 +270,8 @@ public final class Visit {
         }
 
         Result result = judgeWithBaseIf(needsVerdictOfBase, ours);
-        Transition transition =
-                new Transition(state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
+        Transition transition = new Transition(
+                state, unjudged.move(), unjudged.program(), reach, unjudged.steps(), result, pages, List.of());
         add(transition, call.code, needsKey ? call.after.key(pages) : NO_KEY);
         if (theirs != null && result == Result.PASSED && theirs.paused()) {
             addPageDifference(transition, call.after, ours, theirs);
@@ -292,7 +293,8 @@ public final class Visit {
      */
     private Reach withPathOnBase(Reach reach, Trace baseTrace, boolean differs) {
         int number = callNumber();
-        Code oldCodeRun = baseTrace.code(number, number).within(worker.kernels().patch().old());
+        Code oldCodeRun =
+                baseTrace.code(number, number).within(worker.kernels().patch().old());
         return reach.withBase(oldCodeRun, baseTrace.branches(number, number), differs);
     }
 
@@ -316,7 +318,10 @@ public final class Visit {
 
     /** Whether any call of a program has run changed code. */
     private boolean ranChangedCode(Outcome outcome) {
-        return !outcome.trace().code().within(worker.kernels().patch().changed()).isEmpty();
+        return !outcome.trace()
+                .code()
+                .within(worker.kernels().patch().changed())
+                .isEmpty();
     }
 
     /** Whether an outcome has a failure that may be a security bug. */
@@ -367,7 +372,8 @@ public final class Visit {
         if (differing.isEmpty() || !Transition.comparable(List.of(transition.move()))) {
             return;
         }
-        String keyOfBothStates = Digest.of(after.key(transition.pages()), baseView.visible().toString());
+        String keyOfBothStates =
+                Digest.of(after.key(transition.pages()), baseView.visible().toString());
         worker.result()
                 .pageDifferences()
                 .add(new JobResult.PageDifference(

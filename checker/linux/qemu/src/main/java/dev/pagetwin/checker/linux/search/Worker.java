@@ -41,6 +41,7 @@ public final class Worker implements Stop {
     private final Runner testedRunner;
     /** The same for the base; null if the search has none. */
     private final @Nullable Runner baseRunner;
+
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
     private JobResult result = JobResult.empty();
     private Subject tested;

@@ -74,6 +74,7 @@ final class BaseInquiry {
 
     /** The patched kernel. */
     private final Runner tested;
+
     private final Runner base;
 
     /** The features of the patched kernel. */
@@ -81,6 +82,7 @@ final class BaseInquiry {
 
     /** The bugs that the base is known to have. The inquiry adds those that it confirms. */
     private final BaseKnowledge known;
+
     private final Stop stop;
 
     /** The failure of the patched kernel that is being judged, with its programs. */
@@ -204,7 +206,8 @@ final class BaseInquiry {
     /** Whether the base has the failure with another delay or fail-nth. */
     private Optional<Judgement> tryOtherTimings() {
         int budget = isWorthClearing() ? CLEARING_BUDGET : Timing.BUDGET;
-        Finding retimed = sweep(Question.OTHER_TIMING, budget, Timing.variants(base, trimmed, budget), this::baseShowsRetimed);
+        Finding retimed =
+                sweep(Question.OTHER_TIMING, budget, Timing.variants(base, trimmed, budget), this::baseShowsRetimed);
         if (retimed == null) {
             return Optional.empty();
         }
@@ -309,20 +312,24 @@ final class BaseInquiry {
             // The call runs in a thread and on a page of its own, so no other call can change its result.
             return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }
-        Finding failingOnBase = boundedSweep(Question.NEARBY_PROGRAMS, nearbyBudget(), nearbyVariants(), variant -> baseHasBugIn(variant.program()));
+        Finding failingOnBase = boundedSweep(
+                Question.NEARBY_PROGRAMS, nearbyBudget(), nearbyVariants(), variant -> baseHasBugIn(variant.program()));
         if (failingOnBase != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         // Nearby programs keep the delays and the fail-nth of the patched kernel, which may miss on the base.
         boolean ruledOut = sweepFinished(Question.NEARBY_PROGRAMS) && !Timing.affects(trimmed);
-        if (!ruledOut && known.isConfirmed(finding) && finding.failure().source().inKernel()) {
+        if (!ruledOut
+                && known.isConfirmed(finding)
+                && finding.failure().source().inKernel()) {
             // The base has a crash with this title, and the sweep was too weak to show that this is another one.
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
         // If only the timing of the nearby programs is left to rule out, vary that too.
         boolean onlyTimingIsLeft = Timing.affects(trimmed) && isWorthClearing() && isCleared();
         if (onlyTimingIsLeft
-                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed) != null) {
+                && boundedSweep(Question.NEARBY_TIMING, CLEARING_BUDGET, nearbyVariants(), this::baseHasBugWhenRetimed)
+                        != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
         return new New(finding, isCleared());
@@ -410,7 +417,8 @@ final class BaseInquiry {
         }
         Violation.Mismatch withoutPatch = onBase.mismatch();
         return withoutPatch != null
-                && absolutePage(nearby, onBase, withoutPatch) == absolutePage(trimmed.program(), finding.failure(), withPatch);
+                && absolutePage(nearby, onBase, withoutPatch)
+                        == absolutePage(trimmed.program(), finding.failure(), withPatch);
     }
 
     /** The page of a wrong value, counted from the start of the address space. */

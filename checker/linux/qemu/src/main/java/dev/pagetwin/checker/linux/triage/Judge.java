@@ -74,6 +74,7 @@ public final class Judge {
 
     /** The bugs that the baseline lists, and those that the base has shown so far. */
     private final BaseKnowledge known;
+
     private final Stop stop;
 
     /** The result of each {@link BaseInquiry}. Many failures shrink to one program. */

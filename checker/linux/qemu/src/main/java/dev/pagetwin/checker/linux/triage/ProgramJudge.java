@@ -72,7 +72,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
         Runs unpatched = base == null ? null : new Runs(base, leaks, new ArrayList<>());
         Execution onBase = unpatched == null ? null : unpatched.at(0);
-        
+
         // First the failures of the kernel, and then the complaints of the program.
         List<Problem> problems = new ArrayList<>();
         for (Failure failure : run.failures()) {
@@ -85,7 +85,8 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
         Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
-            Predicate<Execution> shows = other -> complaintsByRun.computeIfAbsent(other, key -> complaints(other, reference))
+            Predicate<Execution> shows = other -> complaintsByRun
+                    .computeIfAbsent(other, key -> complaints(other, reference))
                     .containsKey(name);
             problems.add(new Problem(name, text, null, blame(patched, unpatched, shows, STARTS)));
         });

@@ -73,6 +73,7 @@ public final class Shrinker {
 
     /** The features of the kernel. A candidate that needs another one is not run. */
     private final Capabilities kernel;
+
     private final Stop stop;
     /** Runs a candidate, and returns its failure or null. */
     private final Function<Finding, @Nullable Finding> runCandidate;
@@ -88,7 +89,6 @@ public final class Shrinker {
 
     /** The candidates that have failed, the smallest first. */
     private final Deque<Finding> failingCandidates = new ArrayDeque<>();
-
 
     // The smallest failing case so far.
     private List<Program> earlier;
@@ -137,7 +137,11 @@ public final class Shrinker {
 
     /** Shrinks with the caller's own test. That runs a candidate, and returns the failure that it shows, or null. */
     static Finding shrink(
-            Runner runner, Capabilities kernel, Stop stop, Finding start, Function<Finding, @Nullable Finding> runCandidate) {
+            Runner runner,
+            Capabilities kernel,
+            Stop stop,
+            Finding start,
+            Function<Finding, @Nullable Finding> runCandidate) {
         return new Shrinker(runner, kernel, stop, start, runCandidate, unused -> false).smallest(start);
     }
 
@@ -483,7 +487,8 @@ public final class Shrinker {
     /** Replaces each kind of reclaim by an {@code MADV_PAGEOUT} of all pages, whose effect is predictable. */
     private void replaceReclaimByPageout() {
         int allPages = program.setup().get(Arg.PAGES);
-        attempt(mapSetupAndCalls(call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call));
+        attempt(mapSetupAndCalls(
+                call -> isReclaim(call) ? call.as(CallType.PAGEOUT).with(Arg.LEN, allPages) : call));
     }
 
     /**
@@ -520,7 +525,10 @@ public final class Shrinker {
     private void attemptWithDefaults(List<Arg> settings) {
         if (!shouldGiveUp()) {
             attemptIgnoringBudget(
-                    earlier.stream().map(before -> withDefaults(settings, before)).toList(), withDefaults(settings, program));
+                    earlier.stream()
+                            .map(before -> withDefaults(settings, before))
+                            .toList(),
+                    withDefaults(settings, program));
         }
     }
 
@@ -557,10 +565,7 @@ public final class Shrinker {
 
     /** Reduces the setup's number of pages to what the calls use. */
     private void trimAddressSpace() {
-        int pages = program.calls().stream()
-                .mapToInt(Call::pagesNeeded)
-                .max()
-                .orElse(1);
+        int pages = program.calls().stream().mapToInt(Call::pagesNeeded).max().orElse(1);
         attempt(mapSetupAndCalls(call -> call.with(Arg.PAGES, pages)));
     }
 

@@ -68,7 +68,9 @@ public final class VerdictTable {
             always(UnmetNeeds.class).then(SKIP, "A kernel need not have every feature."),
             always(UnprobedBase.class).then(INCONCLUSIVE, "A lost feature would go unnoticed."),
             // Failures of test programs
-            when(TriagedFailure.class, "a rule of triage excuses it",
+            when(
+                            TriagedFailure.class,
+                            "a rule of triage excuses it",
                             failure -> failure.bug().known())
                     .thenKnown("The report names the rule."),
             when(
@@ -106,7 +108,9 @@ public final class VerdictTable {
                     .then(FAIL, "A stale limit could hide a later difference."),
             otherwise(ModelComparison.class).then(PASS, "Each difference is a listed limit."),
             // Whether enough was tested
-            when(SearchExtent.class, "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
+            when(
+                            SearchExtent.class,
+                            "fewer than " + SearchExtent.MIN_TESTS + " tests were judged (none, for replays alone)",
                             SearchExtent::hasTooFewTests)
                     .then(INCONCLUSIVE, "So few tests say nothing about a kernel."),
             when(SearchExtent.class, "over half of the programs ended early", SearchExtent::isMostlyAbandoned)
@@ -140,7 +144,9 @@ public final class VerdictTable {
                     .then(PASS, "It fails from the initial state."),
             otherwise(ShrunkFile.class).then(INCONCLUSIVE, "The result is lost."),
             // The user's programs and selftests
-            when(ProgramProblem.class, "the base has it, the program ended, and it is no complaint of a new test",
+            when(
+                            ProgramProblem.class,
+                            "the base has it, the program ended, and it is no complaint of a new test",
                             ProgramProblem::isExcusedByBase)
                     .thenKnown("The problem is older than the series."),
             when(

@@ -37,7 +37,6 @@ import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.Gap;
 import dev.pagetwin.checker.linux.series.coverage.HunkCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Reason;
-import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
@@ -110,7 +109,8 @@ class KernelSummaryTest {
         String path = "mm/" + "long/".repeat(20) + "a.c";
         summary.line(Topic.KERNEL, "Linux");
         summary.detail(Topic.BUILD, "3 files compiled");
-        summary.addReplayed(List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
+        summary.addReplayed(
+                List.of(new JobResult.Replayed("old.cex", ReplayEnd.NOT_APPLICABLE, "needs KSM", Code.NONE)));
         summary.line(Topic.SKIPPED, "a feature");
         for (int i = 0; i < 30; i++) {
             summary.line(Topic.UNTESTED, path + ":" + i + " in f()");

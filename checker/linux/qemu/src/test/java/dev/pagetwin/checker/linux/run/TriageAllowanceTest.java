@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import org.junit.jupiter.api.Test;

@@ -72,7 +72,9 @@ public class IndexTest {
         List<State> seeds = INDEX.entering(named("madvise.cold"));
         List<Share> shares = new SearchPlan(search.corpus, FakeSearch.STARTS, seeds, List.of(), new Dice(1))
                 .forCheck(Set.of(Strategy.DIRECTED), Set.of(), List.of());
-        assertThat(search.run(SearchBudget.of(SearchBudget.STEPS_PER_JOB), shares).bugs()).anyMatch(Bug::isNew);
+        assertThat(search.run(SearchBudget.of(SearchBudget.STEPS_PER_JOB), shares)
+                        .bugs())
+                .anyMatch(Bug::isNew);
     }
 
     @Test

@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.bug.input;
 
-import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.model.bug.SeededBug;
 import dev.pagetwin.checker.model.bug.SeededBugs;
+import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.design.Designs;
 import dev.pagetwin.checker.model.twin.Compare;
@@ -52,7 +52,8 @@ public record DesignName(
         if (classpath.isEmpty()) {
             return this;
         }
-        ShippedClasses classes = new ShippedClasses(UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
+        ShippedClasses classes = new ShippedClasses(
+                UUID.randomUUID(), cluster.share(DesignClasses.find().pack(paths())));
         return new DesignName(bug, name, classpath, compare, classes);
     }
 

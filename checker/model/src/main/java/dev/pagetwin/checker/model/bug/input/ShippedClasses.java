@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.bug.input;
 
-import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.design.DesignClasses;
 import dev.pagetwin.checker.model.design.DesignException;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;

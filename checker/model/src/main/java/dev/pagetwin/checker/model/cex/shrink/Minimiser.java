@@ -58,7 +58,8 @@ public final class Minimiser {
         CommonCalls common = new CommonCalls(bounds, simplicity);
         boolean madeProgress = true;
         while (madeProgress && !best.exhausted()) {
-            madeProgress = runEach(cheap, best) || runUntilProgress(expensive, best) || common.replaceOne(best, maxSteps);
+            madeProgress =
+                    runEach(cheap, best) || runUntilProgress(expensive, best) || common.replaceOne(best, maxSteps);
         }
         // This comes last, because the way to a shorter run often leads through one of the same length that has a race.
         List<Pass> untangling = List.of(reorder::wholeCalls, Reorder::anywhere, Rename::byFirstUse);

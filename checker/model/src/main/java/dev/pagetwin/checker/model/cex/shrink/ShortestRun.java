@@ -36,6 +36,7 @@ final class ShortestRun {
 
     /** The best run so far. */
     private Run run;
+
     private Measure measure;
 
     ShortestRun(List<Op> ops, Trial trial, FailureIdentity wantedFailure, Simplicity simplicity, ShrinkBudget budget) {
@@ -116,7 +117,8 @@ final class ShortestRun {
         }
         Run stripped = dropRejectedSteps(found);
         Measure candidateMeasure = Measure.of(stripped.ops(), simplicity, avoidsRaces);
-        boolean hasMoreRareCalls = avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
+        boolean hasMoreRareCalls =
+                avoidsRareCalls && CommonCalls.countRare(stripped.ops()) > CommonCalls.countRare(ops());
         if (candidateMeasure.compareTo(measure) >= 0 || hasMoreRareCalls) {
             refuse(candidate);
             return false;

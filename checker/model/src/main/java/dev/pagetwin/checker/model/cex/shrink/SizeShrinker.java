@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
-import java.util.function.Function;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -18,6 +17,7 @@ import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
@@ -80,6 +80,7 @@ public final class SizeShrinker {
 
     /** The smallest run so far that has the wanted failure. */
     private SizedRun best;
+
     private long workLeft = WORK_BUDGET;
 
     /** The {@link #sizeOf size} of the best run when it last became clearly smaller. */
@@ -87,7 +88,12 @@ public final class SizeShrinker {
 
     /** @param allowed the operations that the result may use */
     public SizeShrinker(
-            SizedRun failing, Design design, Compare compare, FailureIdentity wantedFailure, Predicate<Op> allowed, Stop stop) {
+            SizedRun failing,
+            Design design,
+            Compare compare,
+            FailureIdentity wantedFailure,
+            Predicate<Op> allowed,
+            Stop stop) {
         this.best = failing;
         this.sizeAtLastProgress = sizeOf(failing);
         this.design = design;
@@ -120,7 +126,11 @@ public final class SizeShrinker {
         };
         try {
             return Minimiser.minimise(
-                    bounds, best.ops(), wantedFailure, trial, ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
+                    bounds,
+                    best.ops(),
+                    wantedFailure,
+                    trial,
+                    ShrinkBudget.DEFAULT.or(() -> workLeft <= 0 || stop.requested()));
         } catch (NoFailureToShrink e) {
             throw design.notRepeated();
         }
@@ -174,7 +184,8 @@ public final class SizeShrinker {
         dropGroups(StepGroupings::byKind, DOWN_TO_SINGLE_GROUPS);
         dropGroups(StepGroupings::byPage, MORE_CHUNKS);
         dropRaces();
-        boolean hasLargeFoliosWithoutContpte = best.bounds().order() > 0 && best.bounds().cont() == 0;
+        boolean hasLargeFoliosWithoutContpte =
+                best.bounds().order() > 0 && best.bounds().cont() == 0;
         if (hasLargeFoliosWithoutContpte) {
             offer(best.withFoliosAsPages());
         }

@@ -49,7 +49,8 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                     : original;
             boolean hasValueForEachArgument = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-                hasValueForEachArgument &= domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
+                hasValueForEachArgument &=
+                        domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
             }
             if (hasValueForEachArgument) {
                 Op clamped = Edit.map(
@@ -97,8 +98,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         }
         int longest = room;
         return Edit.map(
-                op,
-                (arg, old) -> isLength(arg) && old instanceof Integer length && length > longest ? longest : old);
+                op, (arg, old) -> isLength(arg) && old instanceof Integer length && length > longest ? longest : old);
     }
 
     private static boolean isLength(OpKind.Arg arg) {
@@ -140,8 +140,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         if (value instanceof Integer order && arg.name().equals("order")) {
             return Math.max(1, order - 1);
         }
-        if (value instanceof Integer length
-                && isLength(arg)) {
+        if (value instanceof Integer length && isLength(arg)) {
             int start = Edit.ids(List.of(op)).stream()
                     .filter(Va.class::isInstance)
                     .mapToInt(Id::index)
@@ -169,8 +168,11 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
      * groups of 2, the addresses 4, 5 and 11 become 0, 1 and 3.
      */
     SizedRun compacted(Class<? extends Id> type, int groupSize) {
-        int[] used =
-                indices(type).map(index -> index / groupSize).distinct().sorted().toArray();
+        int[] used = indices(type)
+                .map(index -> index / groupSize)
+                .distinct()
+                .sorted()
+                .toArray();
         return renumbered(type, index -> Arrays.binarySearch(used, index / groupSize) * groupSize + index % groupSize);
     }
 

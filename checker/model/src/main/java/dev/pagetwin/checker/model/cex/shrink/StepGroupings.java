@@ -1,13 +1,5 @@
 package dev.pagetwin.checker.model.cex.shrink;
 
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.stop.Stop;
-import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.ModelSize;
-import dev.pagetwin.checker.model.twin.Run;
-import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.SlotState;
 import dev.pagetwin.spec.op.Op;
@@ -23,26 +15,16 @@ import dev.pagetwin.spec.op.fork.Fork;
 import dev.pagetwin.spec.op.large.Large;
 import dev.pagetwin.spec.op.shmem.Shmem;
 import dev.pagetwin.spec.op.vma.Mmap;
-import dev.pagetwin.spec.state.Id;
-import dev.pagetwin.spec.state.MmId;
-import dev.pagetwin.spec.state.Pfn;
-import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.tagstorage.Region;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
-import java.util.function.Predicate;
-import java.util.function.Supplier;
-import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.api.bag.Bag;
 import org.eclipse.collections.api.factory.Bags;
 
@@ -118,8 +100,10 @@ final class StepGroupings {
 
     /** Ends a group whenever no call is in progress. Dropping only a part of a call would leave a lock held. */
     static int[] byCall(SizedRun run) {
-        return groupUntil(run, (before, after) ->
-                !after.mms().any(mm -> mm.call() != null) && !after.folios().any(Finishing::isBusy));
+        return groupUntil(
+                run,
+                (before, after) -> !after.mms().any(mm -> mm.call() != null)
+                        && !after.folios().any(Finishing::isBusy));
     }
 
     /**
@@ -153,7 +137,9 @@ final class StepGroupings {
         for (int i = 0; i < addressOfStep.length; i++) {
             Op op = Raced.without(run.ops().get(i));
             if (op instanceof Stg || op instanceof TagRange || op instanceof TagHeap) {
-                tagStoresOfAddress.get(addressOfStep[i]).add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
+                tagStoresOfAddress
+                        .get(addressOfStep[i])
+                        .add(Edit.map(op, (arg, old) -> old instanceof Va ? Va.of(0) : old));
             }
         }
         Bag<List<Op>> patternCounts = Bags.mutable.withAll(tagStoresOfAddress);

@@ -140,6 +140,7 @@ public final class BufferHooks extends Mte {
     /** Whether the page holds this offset of the shmem file, in the page cache or in the swap cache. */
     private static boolean isShmemPageAt(Machine m, Offset offset, Pfn page) {
         boolean isInPageCache = Objects.equals(m.file().resident(offset), page);
-        return isInPageCache || (m.folio(page).cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
+        return isInPageCache
+                || (m.folio(page).cached() && Objects.equals(m.file().swapped(offset), m.slotOf(page)));
     }
 }

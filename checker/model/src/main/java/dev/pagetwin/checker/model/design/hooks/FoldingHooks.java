@@ -1,12 +1,12 @@
 package dev.pagetwin.checker.model.design.hooks;
 
-import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.impl.arch.Always;
 import dev.pagetwin.impl.arch.PageTableEnv;
 import dev.pagetwin.impl.arch.PageTableHooks;
 import dev.pagetwin.impl.mm.PteCodec;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Cpu;
+import dev.pagetwin.spec.state.Pfn;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 

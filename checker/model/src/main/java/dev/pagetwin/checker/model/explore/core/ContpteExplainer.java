@@ -44,6 +44,7 @@ public final class ContpteExplainer {
 
     /** Translates the kernel's addresses and PTEs into those of the core. */
     private final ContpteStates states;
+
     private final ContpteBlocks core;
 
     /** Whether the operation may clear the dirty bit of a PTE that stays valid. */

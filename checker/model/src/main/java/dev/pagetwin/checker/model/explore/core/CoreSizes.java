@@ -32,7 +32,15 @@ public final class CoreSizes {
 
     /** {@link TaggedSwap} with two frames, two slots and two tags. */
     public static SizedCore swap(int processes, int addresses) {
-        Bounds bounds = new Bounds(processes, addresses, /* pages= */ 2, /* slots= */ 2, /* granules= */ 1, /* tags= */ 2, /* data= */ 1, Profile.DEFAULT);
+        Bounds bounds = new Bounds(
+                processes,
+                addresses,
+                /* pages= */ 2,
+                /* slots= */ 2,
+                /* granules= */ 1,
+                /* tags= */ 2,
+                /* data= */ 1,
+                Profile.DEFAULT);
         return new SizedCore("mms=" + processes + " vas=" + addresses, SwapStates.empty(), swapSteps(bounds));
     }
 
@@ -73,7 +81,8 @@ public final class CoreSizes {
         List<Pfn> frames = Pfn.first(7);
         Block large = new Block(frames.get(4));
         Block small = new Block(frames.get(6));
-        Map<Pfn, Block> tagsIn = Map.of(frames.get(0), large, frames.get(1), large, frames.get(2), small, frames.get(3), small);
+        Map<Pfn, Block> tagsIn =
+                Map.of(frames.get(0), large, frames.get(1), large, frames.get(2), small, frames.get(3), small);
         Map<Pfn, Block> partOf = Map.of(frames.get(4), large, frames.get(5), large, frames.get(6), small);
         List<Set<Pfn>> folios = new ArrayList<>();
         for (int first = 0; first < tagsIn.size(); first++) {

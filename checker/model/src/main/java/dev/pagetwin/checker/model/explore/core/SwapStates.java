@@ -119,7 +119,8 @@ public final class SwapStates {
      * as dirty too.
      */
     private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
-        if (m.folio(page).dirty() || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0) {
+        if (m.folio(page).dirty()
+                || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0) {
             return true;
         }
         return m.mappings(page) == 0 && m.users(slot) == 0;

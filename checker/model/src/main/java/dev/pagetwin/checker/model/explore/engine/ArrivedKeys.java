@@ -191,6 +191,4 @@ final class ArrivedKeys {
         System.arraycopy(slots, slot * keyWords, run, at * keyWords, keyWords);
         return runSize + 1;
     }
-
-    
 }

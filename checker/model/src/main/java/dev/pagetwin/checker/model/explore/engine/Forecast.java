@@ -33,6 +33,10 @@ final class Forecast {
             levelSize *= growth;
             remaining += levelSize;
         }
-        return remaining < MAX_MULTIPLE_OF_VISITED * (double) LongStream.of(levels).sum() ? (long) remaining : -1;
+        return remaining
+                        < MAX_MULTIPLE_OF_VISITED
+                                * (double) LongStream.of(levels).sum()
+                ? (long) remaining
+                : -1;
     }
 }

@@ -99,8 +99,9 @@ public final class SentKeys {
      * Returns the index after the last one moved.
      */
     private int keepUnsent(Successors successors, int partition, int from, int end, int to) {
-        int next =
-                keyWords == 1 ? keepUnsentOfOneWord(successors, partition, from, end, to) : keepUnsentOfTwoWords(successors, partition, from, end, to);
+        int next = keyWords == 1
+                ? keepUnsentOfOneWord(successors, partition, from, end, to)
+                : keepUnsentOfTwoWords(successors, partition, from, end, to);
         keysSent += next - to;
         return next;
     }

@@ -19,10 +19,10 @@ public final class Slice implements Serializable {
 
     /** Length of the summary header: frontier size and bytes used. */
     static final int HEAD = 2;
-    
+
     /** The index in a summary of the number of frontier states. */
     static final int SUMMARY_STATES = 0;
-    
+
     /** The index in a summary of the bytes used. */
     static final int SUMMARY_BYTES = 1;
 
@@ -95,14 +95,23 @@ public final class Slice implements Serializable {
         int partitionsPerPart = links.length / factor;
         List<Slice> parts = new ArrayList<>();
         for (int i = 0; i < factor; i++) {
-            Slice part = new Slice(number * factor + i, firstPartition + i * partitionsPerPart, partitionsPerPart, newStatesByAction.length);
-            part.visitedRuns = Arrays.stream(visitedRuns, i * partitionsPerPart, (i + 1) * partitionsPerPart).toArray(long[][][]::new);
+            Slice part = new Slice(
+                    number * factor + i,
+                    firstPartition + i * partitionsPerPart,
+                    partitionsPerPart,
+                    newStatesByAction.length);
+            part.visitedRuns = Arrays.stream(visitedRuns, i * partitionsPerPart, (i + 1) * partitionsPerPart)
+                    .toArray(long[][][]::new);
             int[] chunksOfPart = IntStream.range(0, chunks.length)
                     .filter(chunk -> part.owns(Links.partition(chunkPositions[chunk])))
                     .toArray();
-            part.chunkPositions = Arrays.stream(chunksOfPart).mapToLong(chunk -> chunkPositions[chunk]).toArray();
-            part.chunkSizes = Arrays.stream(chunksOfPart).map(chunk -> chunkSizes[chunk]).toArray();
-            part.chunks = Arrays.stream(chunksOfPart).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
+            part.chunkPositions = Arrays.stream(chunksOfPart)
+                    .mapToLong(chunk -> chunkPositions[chunk])
+                    .toArray();
+            part.chunkSizes =
+                    Arrays.stream(chunksOfPart).map(chunk -> chunkSizes[chunk]).toArray();
+            part.chunks =
+                    Arrays.stream(chunksOfPart).mapToObj(chunk -> chunks[chunk]).toArray(long[][]::new);
             parts.add(part);
         }
         return parts;
@@ -111,7 +120,7 @@ public final class Slice implements Serializable {
     private boolean owns(int partition) {
         return partition >= firstPartition && partition < firstPartition + links.length;
     }
-    
+
     /**
      * The statistics that {@link SlicedSearch} adds up, as one array that Spark can send: the header, then
      * {@link #newStatesByAction}, then the {@link #report}.

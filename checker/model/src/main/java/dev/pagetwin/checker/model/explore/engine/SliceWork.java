@@ -35,6 +35,7 @@ public final class SliceWork {
 
     /** Log2 of {@link #partitions}. */
     private final int partitionBits;
+
     private final int slices;
 
     /** The length of a key in longs: 1 or 2. */
@@ -66,7 +67,6 @@ public final class SliceWork {
         this.payloadWords = model.payloadWords();
         this.expansion = new Expansion(model, partitionBits, violations);
         this.successors = new Successors(keyWords, payloadWords != 0);
-
     }
 
     /** The slice before the first level. */
@@ -127,7 +127,8 @@ public final class SliceWork {
         public boolean hasNext() {
             while (ready.isEmpty() && !reportQueued) {
                 if (chunk < slice.chunks.length && !violations.isStopped()) {
-                    expansion.expand(successors, slice.chunkPositions[chunk], slice.chunkSizes[chunk], slice.chunks[chunk]);
+                    expansion.expand(
+                            successors, slice.chunkPositions[chunk], slice.chunkSizes[chunk], slice.chunks[chunk]);
                     chunk++;
                     sent.dropFrom(successors);
                     packMessages(ready);
@@ -171,7 +172,10 @@ public final class SliceWork {
     public Slice accept(Slice before, Iterator<ShuffleMessage> messages) {
         int partitionCount = before.links.length;
         Slice next = new Slice(
-                before.number, before.firstPartition, partitionCount, model.actions().size());
+                before.number,
+                before.firstPartition,
+                partitionCount,
+                model.actions().size());
         PartitionInbox[] inboxes = newInboxes(before);
         receive(messages, inboxes, before.firstPartition, next);
         buildFrontier(inboxes, before, next);
@@ -248,7 +252,8 @@ public final class SliceWork {
         }
 
         private void storeIn(Slice next) {
-            next.chunkPositions = chunkPositions.stream().mapToLong(Long::longValue).toArray();
+            next.chunkPositions =
+                    chunkPositions.stream().mapToLong(Long::longValue).toArray();
             next.chunkSizes = chunks.stream().mapToInt(Spool.Segment::records).toArray();
             next.chunks = chunks.stream().map(Spool.Segment::trimmed).toArray(long[][]::new);
         }

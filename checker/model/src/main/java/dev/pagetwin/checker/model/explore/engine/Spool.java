@@ -41,8 +41,6 @@ final class Spool {
             return records;
         }
 
-        
-
         /** The backing array. Only the first {@link #used} words are valid. */
         long[] words() {
             return words;

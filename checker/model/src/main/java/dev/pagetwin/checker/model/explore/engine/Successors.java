@@ -120,7 +120,8 @@ final class Successors {
      * @param count their number
      * @param histogram the number of successors in each partition
      */
-    void fill(long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
+    void fill(
+            long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
         int[] nextIndexByPartition = starts(histogram);
         if (origins.length < count) {
             int room = count + (count >> 3);

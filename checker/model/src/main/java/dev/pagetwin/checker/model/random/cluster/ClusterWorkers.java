@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.random.cluster;
 
-import org.checkerframework.checker.nullness.qual.Nullable;
 import dev.pagetwin.checker.common.cluster.Cluster;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -21,6 +20,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Executes the batches of {@code check} on a cluster.
@@ -52,7 +52,8 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      * @param passed the results of the job's batches, up to the first that did not pass
      * @param coverage what those have covered of the design's code; null if that is not measured
      */
-    private record Answer(List<RunBatch.Tested> passed, @Nullable Serializable coverage) implements Serializable {}
+    private record Answer(
+            List<RunBatch.Tested> passed, @Nullable Serializable coverage) implements Serializable {}
 
     /** The batches for one worker, with what it needs to rebuild the schedule. */
     private record Job(DesignName name, List<String> presets, List<RunBatch> batches) implements Cluster.Job<Answer> {

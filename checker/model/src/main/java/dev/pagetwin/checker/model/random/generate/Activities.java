@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.steps.Goal;
-import dev.pagetwin.checker.model.twin.state.ReportedMachine;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.state.ReportedMachine;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -169,7 +169,8 @@ final class Activities extends KernelGoals {
         if (start == null) {
             return Goal.REACHED;
         }
-        boolean isPageMapped = m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page));
+        boolean isPageMapped =
+                m.bounds().inRange(start, page + 1) && m.mm(mm).vmas().has(start.plus(page));
         Va va = isPageMapped ? start.plus(page) : start;
         if (activity.kind().isOfProcess()) {
             // A process that holds its mmap lock is in another call, and cannot begin this one.
@@ -198,7 +199,8 @@ final class Activities extends KernelGoals {
 
     /** Forks into the first process id that is free. */
     private Goal fork(Machine m, MmId mm) {
-        Op[] forks = m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
+        Op[] forks =
+                m.bounds().mmIds().stream().map(child -> new Fork(mm, child)).toArray(Op[]::new);
         return call(mm, forks);
     }
 
@@ -249,7 +251,8 @@ final class Activities extends KernelGoals {
         }
         if (page == null) {
             // The page is not in memory, so only readahead applies.
-            Goal read = now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
+            Goal read =
+                    now -> slot == null ? null : withFrames(now, /* order= */ 0, frame -> new Readahead(slot, frame));
             return kind == Kind.READAHEAD ? read.once() : Goal.REACHED;
         }
         Pfn head = m.head(page);
@@ -394,7 +397,8 @@ final class Activities extends KernelGoals {
     private Goal writeBack(Pfn head) {
         Goal swapOut = swapOut(head);
         Goal untilClean = m -> {
-            boolean isClean = !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
+            boolean isClean =
+                    !m.free(head) && m.folio(head).cached() && !m.folio(head).dirty();
             return isClean ? null : swapOut.next(m);
         };
         return untilClean.then(
@@ -422,7 +426,9 @@ final class Activities extends KernelGoals {
         Goal allocate = now -> withFrames(now, m.folio(head).order(), to -> new MigrateAlloc(head, to));
         Goal copy = now -> {
             boolean awaitsCopy = !now.free(head) && now.folio(head).awaitsCopy();
-            return awaitsCopy ? first(now, new Migrate.Copy(head, now.folio(head).destination())) : null;
+            return awaitsCopy
+                    ? first(now, new Migrate.Copy(head, now.folio(head).destination()))
+                    : null;
         };
         return step(new Migrate.Isolate(head)).then(allocate.once()).then(withMigrationEntries(head, copy));
     }

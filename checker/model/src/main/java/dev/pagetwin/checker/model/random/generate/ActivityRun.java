@@ -4,9 +4,9 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.op.Op;
@@ -63,7 +63,15 @@ public final class ActivityRun {
 
     /** The machines that apply to a design: two private pages, two of shmem, and a folio of four. */
     public static List<Preset> presets(Design design) {
-        Bounds pages = new Bounds(/* mms= */ 3, /* vas= */ 4, /* pages= */ 4, /* slots= */ 3, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, Activities.SYNC_DEVICE);
+        Bounds pages = new Bounds(
+                /* mms= */ 3,
+                /* vas= */ 4,
+                /* pages= */ 4,
+                /* slots= */ 3,
+                /* granules= */ 1,
+                /* tags= */ 16,
+                /* data= */ 2,
+                Activities.SYNC_DEVICE);
         Bounds async = pages.withProfile(Activities.ASYNC_DEVICE);
         Bounds folio = pages.withPages(12).withSizes(2, 8, 8).withOrder(2);
         return Stream.of(pages, pages, async, pages.withOffsets(2), folio)

@@ -68,7 +68,15 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     }
 
     private static Preset preset(int block) {
-        Bounds bounds = new Bounds(/* mms= */ 2, 4 * block + 1, 4 * block, /* slots= */ 1, /* granules= */ 1, /* tags= */ 2, /* data= */ 2, Profile.DEFAULT)
+        Bounds bounds = new Bounds(
+                        /* mms= */ 2,
+                        4 * block + 1,
+                        4 * block,
+                        /* slots= */ 1,
+                        /* granules= */ 1,
+                        /* tags= */ 2,
+                        /* data= */ 2,
+                        Profile.DEFAULT)
                 .withOrder(folioOrder(block))
                 .withCont(block);
         return new Preset("clean-folio", "races with a clean folio", bounds, Preset.MORE, Set.of());

@@ -4,9 +4,9 @@ import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.SavesTags;
@@ -41,7 +41,15 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     /** The runs for a design: of a private page, of shmem, and of a folio of four pages. */
     static List<FailingSaves> all(Design design) {
-        Bounds page = new Bounds(/* mms= */ 1, /* vas= */ 2, /* pages= */ 2, /* slots= */ 2, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, Activities.SYNC_DEVICE);
+        Bounds page = new Bounds(
+                /* mms= */ 1,
+                /* vas= */ 2,
+                /* pages= */ 2,
+                /* slots= */ 2,
+                /* granules= */ 1,
+                /* tags= */ 16,
+                /* data= */ 2,
+                Activities.SYNC_DEVICE);
         return Stream.of(
                         page,
                         page.withOffsets(1),
@@ -65,7 +73,9 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     public void run(LiveRun run) {
         for (int taggedPageMask = 1; taggedPageMask < 1 << pages(); taggedPageMask++) {
             // A design that must match the reference exactly allocates once for each tagged page.
-            int maxAllocations = run.twin().comparison().refines() ? MAX_ALLOCATIONS_PER_PAGE * pages() : Integer.bitCount(taggedPageMask);
+            int maxAllocations = run.twin().comparison().refines()
+                    ? MAX_ALLOCATIONS_PER_PAGE * pages()
+                    : Integer.bitCount(taggedPageMask);
             failEachAllocation(run, taggedPageMask, /* savedBefore= */ false, maxAllocations);
             failEachAllocation(run, taggedPageMask, /* savedBefore= */ true, maxAllocations);
         }

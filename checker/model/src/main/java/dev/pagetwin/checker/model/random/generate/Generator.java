@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.random.generate;
 
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
 import dev.pagetwin.spec.Result;
@@ -63,6 +63,7 @@ public final class Generator {
 
     /** One table of steps for each kind of operation that the preset allows. */
     private final List<OpTable> tables = new ArrayList<>();
+
     private final Map<OpKind, OpTable> tablesByKind = new HashMap<>();
 
     /** Creates a generator of all operations of a preset. */
@@ -148,6 +149,7 @@ public final class Generator {
 
         /** The weight in this run of each of the generator's tables; 0 if its kind of operation is off. */
         private final int[] weights = new int[tables.size()];
+
         private Goal goal = Goal.REACHED;
 
         /** The number of steps after which the current goal is abandoned. */
@@ -174,7 +176,8 @@ public final class Generator {
                 }
                 // A path is a group of operations, such as all steps of migration. MORE lists the optional ones.
                 boolean mayDropPath = dropsPaths && Preset.MORE.contains(kind.path());
-                boolean isPathDropped = mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
+                boolean isPathDropped =
+                        mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
                 if (!isPathDropped) {
                     weights[i] = favoursRaces ? Weights.withRaces(kind) : Weights.of(kind);
                 }
@@ -211,7 +214,8 @@ public final class Generator {
             Op op = goalStepsLeft-- > 0 ? goal.next(m) : null;
             if (op == null && random.oneIn(goalOneIn)) {
                 goal = goals.randomGoal(m);
-                goalStepsLeft = random.nextInt(MAX_GOAL_STEPS_PER_PAGE << m.bounds().order());
+                goalStepsLeft =
+                        random.nextInt(MAX_GOAL_STEPS_PER_PAGE << m.bounds().order());
                 op = goal.next(m);
             }
             if (op == null) {
@@ -266,7 +270,8 @@ public final class Generator {
                 return random.oneIn(CLOSES_ONE_IN);
             }
             Outcome outcome = op.step(m);
-            boolean hasEffect = outcome.result() instanceof Result.Failed || !outcome.machine().equals(m);
+            boolean hasEffect = outcome.result() instanceof Result.Failed
+                    || !outcome.machine().equals(m);
             return hasEffect || random.oneIn(UNCHANGED_ONE_IN);
         }
 

@@ -9,10 +9,10 @@ import dev.pagetwin.checker.model.random.generate.Activities.Activity;
 import dev.pagetwin.checker.model.random.generate.Activities.Kind;
 import dev.pagetwin.checker.model.random.generate.Situation.Start;
 import dev.pagetwin.checker.model.twin.Design;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.cleanup.Cleanup;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Profile.Device;
@@ -61,7 +61,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private static final int MAX_HISTORY_LENGTH = 3;
 
     /** The kinds that may be the second of two interruptions. They reuse or change what the first freed or mapped. */
-    private static final Set<Kind> SECOND_INTERRUPTIONS = Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
+    private static final Set<Kind> SECOND_INTERRUPTIONS =
+            Set.of(Kind.WRITE, Kind.GUP_WRITE, Kind.SWAP_OUT, Kind.DISCARD);
 
     private static final Set<Kind> FAULTS =
             Set.of(Kind.READ, Kind.READ_BYPASSING_SWAP_CACHE, Kind.READ_FREEING_SLOT, Kind.WRITE);
@@ -134,7 +135,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
                 List<Op> uninterruptedSteps = new ArrayList<>();
                 follow(activities.begin(victim, start.state()), start.state(), MOST_STEPS, uninterruptedSteps);
                 if (uninterruptedSteps.size() > 1 && seenVictimSteps.add(uninterruptedSteps)) {
-                    runs.add(new InterruptedRun(preset, situation, start, victim, getsTwoInterruptions(situation, victim, design)));
+                    runs.add(new InterruptedRun(
+                            preset, situation, start, victim, getsTwoInterruptions(situation, victim, design)));
                 }
             }
         }

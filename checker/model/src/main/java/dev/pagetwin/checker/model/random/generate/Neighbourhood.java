@@ -44,8 +44,8 @@ final class Neighbourhood {
         int block = bounds.contPtes();
         int blockStart = centre.index() & -block;
         int randomBlockStart = random.nextInt(bounds.vas()) & -block;
-        for (int va : List.of(
-                centre.index(), blockStart, blockStart + block - 1, blockStart + block, randomBlockStart)) {
+        for (int va :
+                List.of(centre.index(), blockStart, blockStart + block - 1, blockStart + block, randomBlockStart)) {
             near.add(m, Va.of(va % bounds.vas()));
         }
         for (int length : List.of(1, block, 2 * block, 1 + random.nextInt(2 * block))) {

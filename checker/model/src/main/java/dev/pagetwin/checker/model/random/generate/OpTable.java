@@ -47,6 +47,7 @@ final class OpTable {
 
     /** The rejections that may depend on the first argument alone: see {@link RejectionScope}. */
     private final Set<Rejection> firstArgumentRejections;
+
     private final boolean hasContent;
     private final boolean canFail;
     private final boolean continuesCall;
@@ -111,7 +112,9 @@ final class OpTable {
         // A bit for each value of the first argument with which every step is known to be rejected.
         long rejectedFirstValues = 0;
         int number = random.nextInt(size);
-        for (int tries = Math.min(size, MAX_TRIES); tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount; tries--) {
+        for (int tries = Math.min(size, MAX_TRIES);
+                tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount;
+                tries--) {
             number = (int) ((number + STRIDE) % size);
             long firstValueBit = firstValueCount <= RejectionScope.MAX ? 1L << (number % firstValueCount) : 0;
             if ((rejectedFirstValues & firstValueBit) != 0) {
@@ -125,7 +128,8 @@ final class OpTable {
                 if (!injectsUnwantedFailure && allowed.test(complete)) {
                     return complete;
                 }
-            } else if (firstArgumentRejections.contains(rejection) && RejectionScope.of(kind, op).contains(rejection)) {
+            } else if (firstArgumentRejections.contains(rejection)
+                    && RejectionScope.of(kind, op).contains(rejection)) {
                 rejectedFirstValues |= firstValueBit;
             }
         }

@@ -24,6 +24,7 @@ final class Pairs {
 
     /** The number of values of each dimension. */
     private final int[] sizes;
+
     private final int largestSize;
 
     /** The pairs that no row covers yet, numbered by {@link #pairNumber}. */
@@ -55,7 +56,8 @@ final class Pairs {
         List<BitSet> uncovered = new ArrayList<>();
         for (T candidate : cases) {
             BitSet pairs = new BitSet();
-            pairsOf.apply(candidate).forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
+            pairsOf.apply(candidate)
+                    .forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
             uncovered.add(pairs);
         }
         List<T> chosen = new ArrayList<>();

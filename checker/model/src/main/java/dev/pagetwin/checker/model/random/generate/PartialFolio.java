@@ -45,7 +45,15 @@ public record PartialFolio(Preset preset, List<Op> ops) {
 
     private static Preset preset(int order, int contPtes) {
         int pages = 1 << order;
-        Bounds bounds = new Bounds(/* mms= */ 2, 2 * pages, 3 * pages, 2 * pages, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, Profile.DEFAULT)
+        Bounds bounds = new Bounds(
+                        /* mms= */ 2,
+                        2 * pages,
+                        3 * pages,
+                        2 * pages,
+                        /* granules= */ 1,
+                        /* tags= */ 16,
+                        /* data= */ 2,
+                        Profile.DEFAULT)
                 .withOrder(order)
                 .withCont(contPtes);
         return new Preset("partial-folio", "a folio that lacks a page", bounds, Preset.MORE, Set.of());

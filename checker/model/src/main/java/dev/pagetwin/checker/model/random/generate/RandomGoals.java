@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.model.random.generate;
 
 import dev.pagetwin.checker.model.twin.Compare;
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
 import dev.pagetwin.checker.model.twin.cleanup.Placement;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Result;
@@ -95,7 +95,12 @@ final class RandomGoals extends KernelGoals {
 
     /** Creates goals that allocate frames and slots from a random position on. */
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random) {
-        this(preset, allowed, random, randomPlacement(preset.bounds().pages(), random), randomPlacement(preset.bounds().slots(), random));
+        this(
+                preset,
+                allowed,
+                random,
+                randomPlacement(preset.bounds().pages(), random),
+                randomPlacement(preset.bounds().slots(), random));
     }
 
     RandomGoals(Preset preset, Predicate<Op> allowed, RandomNumbers random, Placement frames, Placement slots) {

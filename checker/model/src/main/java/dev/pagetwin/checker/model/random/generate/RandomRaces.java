@@ -82,7 +82,8 @@ record RandomRaces(RandomNumbers random) {
         List<Pte.Present> ptesBeforeAndAfter = Stream.of(before, after)
                 .flatMap(m -> Stream.ofNullable(m.mm(mm).present(va)))
                 .toList();
-        boolean canBecomeDirty = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
+        boolean canBecomeDirty =
+                ptesBeforeAndAfter.stream().anyMatch(pte -> pte.prot().writable() && !pte.dirty());
         boolean canBecomeYoung = ptesBeforeAndAfter.stream().anyMatch(pte -> pte.age() != AccessFlag.YOUNG);
         if (random.oneIn(READER_ONE_IN)) {
             boolean beforeWrite = random.oneIn(3);
@@ -93,7 +94,8 @@ record RandomRaces(RandomNumbers random) {
         if (!canBecomeDirty && !canBecomeYoung) {
             return null;
         }
-        RacingAccess access = canBecomeDirty && !(canBecomeYoung && random.oneIn(4)) ? RacingAccess.STORE : RacingAccess.LOAD;
+        RacingAccess access =
+                canBecomeDirty && !(canBecomeYoung && random.oneIn(4)) ? RacingAccess.STORE : RacingAccess.LOAD;
         // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));

@@ -252,7 +252,8 @@ record Situation(
         int slots = 2 * folioPages;
         // Half of the addresses stay free as the target of mremap.
         int addresses = 2 * range;
-        Bounds bounds = new Bounds(processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
+        Bounds bounds = new Bounds(
+                        processes, addresses, frames, slots, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, profile)
                 .withOrder(order)
                 .withOffsets(memory == Memory.SHMEM ? range : 0);
         if (tagStorage == TagStorage.STATIC) {
@@ -260,7 +261,13 @@ record Situation(
         }
         int tagPages = 4;
         // The tag storage follows the ordinary frames, and covers them all.
-        Region region = new Region(/* memStart= */ 0, frames, /* tagStart= */ frames, tagPages, /* blockPages= */ 2, /* ratio= */ frames / tagPages);
+        Region region = new Region(
+                /* memStart= */ 0,
+                frames,
+                /* tagStart= */ frames,
+                tagPages,
+                /* blockPages= */ 2,
+                /* ratio= */ frames / tagPages);
         return bounds.withPages(frames + tagPages).withRegions(List.of(region));
     }
 

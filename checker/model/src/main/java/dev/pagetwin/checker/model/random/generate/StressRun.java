@@ -335,7 +335,8 @@ public final class StressRun {
     private void takeRandomBursts() {
         int maxBursts = size.fillsSwap() ? 1 : 4;
         for (int bursts = random.nextInt(maxBursts + 1); bursts > 0 && !run.isOver(); bursts--) {
-            Neighbourhood near = Neighbourhood.of(run.machine(), Va.of(rangeStart + random.nextInt(size.pages())), random);
+            Neighbourhood near =
+                    Neighbourhood.of(run.machine(), Va.of(rangeStart + random.nextInt(size.pages())), random);
             new Generator(size.preset(), near::valuesOf)
                     .randomRun(random.nextLong(), run::allows)
                     .take(run, STEPS_PER_BURST, /* testsRejections= */ false);

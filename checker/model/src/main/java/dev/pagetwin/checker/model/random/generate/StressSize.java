@@ -27,6 +27,7 @@ public record StressSize(Preset preset, int pages, int steps) {
 
     /** The 16-byte tag granules in a page of 4 KB, and below of 16 KB and 64 KB. */
     private static final int GRANULES_4K = 256;
+
     private static final int GRANULES_16K = 1024;
     private static final int GRANULES_64K = 4096;
 
@@ -89,7 +90,15 @@ public record StressSize(Preset preset, int pages, int steps) {
     private static Bounds base(boolean slotCache, boolean async) {
         Profile profile =
                 new Profile(Profile.SaveAt.WRITEBACK, slotCache, async ? Profile.Device.ASYNC : Profile.Device.SYNC);
-        return new Bounds(/* mms= */ 1, /* vas= */ 1, FEW_FRAMES, /* slots= */ 1, GRANULES_4K, /* tags= */ 16, /* data= */ 1, profile);
+        return new Bounds(
+                /* mms= */ 1,
+                /* vas= */ 1,
+                FEW_FRAMES,
+                /* slots= */ 1,
+                GRANULES_4K,
+                /* tags= */ 16,
+                /* data= */ 1,
+                profile);
     }
 
     /**
@@ -106,7 +115,11 @@ public record StressSize(Preset preset, int pages, int steps) {
                 sized("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
                 sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
                 sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), /* pages= */ 24, /* steps= */ 100),
-                sized("many-pages", base.withSizes(1, 1200 * scale, 2048 * scale), /* pages= */ 1200 * scale, /* steps= */ 100),
+                sized(
+                        "many-pages",
+                        base.withSizes(1, 1200 * scale, 2048 * scale),
+                        /* pages= */ 1200 * scale,
+                        /* steps= */ 100),
                 sized(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
@@ -127,17 +140,33 @@ public record StressSize(Preset preset, int pages, int steps) {
                         /* steps= */ 100),
                 sized(
                         "full-tag-blocks",
-                        withTagStorage(base.withSizes(1, 544, 4), /* blocks= */ 2, /* blockPages= */ 9, randomRegionStart(random))
+                        withTagStorage(
+                                        base.withSizes(1, 544, 4),
+                                        /* blocks= */ 2,
+                                        /* blockPages= */ 9,
+                                        randomRegionStart(random))
                                 .withOrder(5),
                         /* pages= */ 544,
                         /* steps= */ 200),
                 sized(
                         "tag-block-history",
-                        withTagStorage(base.withSizes(2, 8, 4), /* blocks= */ 3, /* blockPages= */ 1, randomRegionStart(random))
+                        withTagStorage(
+                                        base.withSizes(2, 8, 4),
+                                        /* blocks= */ 3,
+                                        /* blockPages= */ 1,
+                                        randomRegionStart(random))
                                 .withOrder(1),
                         /* pages= */ 6,
                         /* steps= */ 4000 * scale),
-                sized("many-tag-blocks", withTagStorage(base.withSizes(1, 72, 4), /* blocks= */ 68, /* blockPages= */ 1, randomRegionStart(random)), /* pages= */ 72, /* steps= */ 100));
+                sized(
+                        "many-tag-blocks",
+                        withTagStorage(
+                                base.withSizes(1, 72, 4),
+                                /* blocks= */ 68,
+                                /* blockPages= */ 1,
+                                randomRegionStart(random)),
+                        /* pages= */ 72,
+                        /* steps= */ 100));
     }
 
     private static int randomRegionStart(RandomNumbers random) {
@@ -212,11 +241,10 @@ public record StressSize(Preset preset, int pages, int steps) {
             int processes = 1 + choice[3];
             boolean isAligned = choice[4] == 0;
             int pages = Math.max(72, 1 << order);
-            Bounds machine =
-                    base(/* slotCache= */ false, /* async= */ false).withSizes(processes, pages + (1 << order), /* slots= */ 4);
+            Bounds machine = base(/* slotCache= */ false, /* async= */ false)
+                    .withSizes(processes, pages + (1 << order), /* slots= */ 4);
             int start = isAligned ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
-            Bounds bounds = withTagStorage(
-                    machine, blocks, blockPages, start);
+            Bounds bounds = withTagStorage(machine, blocks, blockPages, start);
             number++;
             sizes.add(sized("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
         }
@@ -228,7 +256,8 @@ public record StressSize(Preset preset, int pages, int steps) {
         if (!bounds.regions().isEmpty()) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
         }
-        return new StressSize(new Preset(PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS), pages, steps);
+        return new StressSize(
+                new Preset(PREFIX + name, "real sizes", bounds, paths, EXCLUDED_OPERATIONS), pages, steps);
     }
 
     /**

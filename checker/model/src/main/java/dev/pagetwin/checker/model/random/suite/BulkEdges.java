@@ -36,6 +36,7 @@ final class BulkEdges {
 
     /** The parent's first address in a new page table block. The child's is twice as high. */
     private static final int EDGE = PageTables.BLOCK % VAS;
+
     private static final int MAPPED_PAGES = 2 * EDGE + 2;
     private static final int FRAMES = Long.SIZE + 8;
     private static final int SLOTS = Long.SIZE + 8;
@@ -64,7 +65,14 @@ final class BulkEdges {
     /** A machine with two devices of {@link #EDGE} slots, or with one that has a second word of slots. */
     static Bounds machine(RandomNumbers random) {
         Bounds bounds = new Bounds(
-                        CHILD.index() + 1, VAS, FRAMES, SLOTS, GRANULES, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
+                        CHILD.index() + 1,
+                        VAS,
+                        FRAMES,
+                        SLOTS,
+                        GRANULES,
+                        /* tags= */ 16,
+                        /* data= */ 16,
+                        BulkDraws.profile(random))
                 .withOrder(1);
         return random.nextBoolean()
                 ? bounds

@@ -42,7 +42,15 @@ final class BulkMix {
 
     /** A small machine with shmem and large folios. */
     static Bounds machine(RandomNumbers random) {
-        return new Bounds(MMS, VAS, FRAMES, SLOTS, /* granules= */ 3, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
+        return new Bounds(
+                        MMS,
+                        VAS,
+                        FRAMES,
+                        SLOTS,
+                        /* granules= */ 3,
+                        /* tags= */ 16,
+                        /* data= */ 16,
+                        BulkDraws.profile(random))
                 .withOffsets(OFFSETS)
                 .withOrder(random.nextInt(3))
                 .withDevices(1 + random.nextInt(2));

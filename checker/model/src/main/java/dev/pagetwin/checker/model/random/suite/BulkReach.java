@@ -36,7 +36,15 @@ final class BulkReach {
 
     static Bounds machine(RandomNumbers random) {
         Profile profile = BulkDraws.profile(random).withTagHandling(Profile.SaveAt.WRITEBACK, /* scrubs= */ false);
-        return new Bounds(/* mms= */ 2, 3 * MOST_PAGES, 2 * MOST_PAGES, 3 * MOST_PAGES, /* granules= */ 1, /* tags= */ 2, /* data= */ 2, profile);
+        return new Bounds(
+                /* mms= */ 2,
+                3 * MOST_PAGES,
+                2 * MOST_PAGES,
+                3 * MOST_PAGES,
+                /* granules= */ 1,
+                /* tags= */ 2,
+                /* data= */ 2,
+                profile);
     }
 
     /** @throws Unsupported if a loop leaves PTEs to the slow path */

@@ -29,7 +29,15 @@ final class BulkStress {
      * slot that waits in the swap slot cache is not allocated again.
      */
     static Function<RandomNumbers, Bounds> machine(int pages, int granules) {
-        return random -> new Bounds(/* mms= */ 2, pages, pages, ROUNDS * pages, granules, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random));
+        return random -> new Bounds(
+                /* mms= */ 2,
+                pages,
+                pages,
+                ROUNDS * pages,
+                granules,
+                /* tags= */ 16,
+                /* data= */ 16,
+                BulkDraws.profile(random));
     }
 
     /** Swaps out a range of tagged pages, replaces a part of it in each round, and finally brings everything back. */

@@ -69,7 +69,15 @@ final class LargeFolioMix {
 
     static Bounds machine(RandomNumbers random) {
         int order = 1 + random.nextInt(2);
-        return new Bounds(/* mms= */ 2, VAS, (FOLIOS + 1) << order, FOLIOS << order, /* granules= */ 1, /* tags= */ 16, /* data= */ 2, BulkDraws.profile(random))
+        return new Bounds(
+                        /* mms= */ 2,
+                        VAS,
+                        (FOLIOS + 1) << order,
+                        FOLIOS << order,
+                        /* granules= */ 1,
+                        /* tags= */ 16,
+                        /* data= */ 2,
+                        BulkDraws.profile(random))
                 .withOrder(order)
                 .withCont(random.oneIn(4) ? 2 : 0);
     }
@@ -176,7 +184,8 @@ final class LargeFolioMix {
     }
 
     private void takeRandomSteps() {
-        randomSteps.take(run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
+        randomSteps.take(
+                run, random.nextInt(3), /* testsRejections= */ run.twin().comparison() == Compare.STATE);
     }
 
     private MmId anyProcess() {

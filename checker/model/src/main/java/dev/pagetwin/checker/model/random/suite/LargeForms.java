@@ -54,7 +54,15 @@ final class LargeForms {
      * its PTEs in a second group of page table blocks.
      */
     static Bounds manyPtes(RandomNumbers random) {
-        return new Bounds(SparseIntArray.DENSE / Va.MAX + 1, Va.MAX, /* pages= */ 8, /* slots= */ 8, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, BulkDraws.profile(random))
+        return new Bounds(
+                        SparseIntArray.DENSE / Va.MAX + 1,
+                        Va.MAX,
+                        /* pages= */ 8,
+                        /* slots= */ 8,
+                        /* granules= */ 1,
+                        /* tags= */ 16,
+                        /* data= */ 16,
+                        BulkDraws.profile(random))
                 .withOffsets(4);
     }
 
@@ -90,7 +98,16 @@ final class LargeForms {
 
     /** Room for two folios of 128 pages. */
     static Bounds wideCounts(RandomNumbers random) {
-        return new Bounds(/* mms= */ 3, 2 << WIDE_ORDER, 2 << WIDE_ORDER, /* slots= */ 1, /* granules= */ 1, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT).withOrder(WIDE_ORDER);
+        return new Bounds(
+                        /* mms= */ 3,
+                        2 << WIDE_ORDER,
+                        2 << WIDE_ORDER,
+                        /* slots= */ 1,
+                        /* granules= */ 1,
+                        /* tags= */ 16,
+                        /* data= */ 16,
+                        Profile.DEFAULT)
+                .withOrder(WIDE_ORDER);
     }
 
     /**

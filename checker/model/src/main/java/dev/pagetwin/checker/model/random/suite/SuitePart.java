@@ -79,7 +79,8 @@ public enum SuitePart {
     public static final long SEED = 1;
 
     private static final Predicate<Preset> SWAPS = Preset::swapsOut;
-    private static final Predicate<Preset> HAS_CONTPTE = preset -> preset.bounds().cont() > 1;
+    private static final Predicate<Preset> HAS_CONTPTE =
+            preset -> preset.bounds().cont() > 1;
     private static final Predicate<Preset> HAS_TAG_STORAGE =
             preset -> !preset.bounds().regions().isEmpty();
 
@@ -187,7 +188,15 @@ public enum SuitePart {
 
     /** A small machine with these regions of dynamic tag storage, and this policy for claiming it. */
     private static Preset layout(Claim claim, Region... regions) {
-        Bounds bounds = new Bounds(/* mms= */ 2, /* vas= */ 6, /* pages= */ 20, /* slots= */ 6, /* granules= */ 1, /* tags= */ 3, /* data= */ 2, Profile.DEFAULT.withClaim(claim));
+        Bounds bounds = new Bounds(
+                /* mms= */ 2,
+                /* vas= */ 6,
+                /* pages= */ 20,
+                /* slots= */ 6,
+                /* granules= */ 1,
+                /* tags= */ 3,
+                /* data= */ 2,
+                Profile.DEFAULT.withClaim(claim));
         return SuiteRuns.preset("tag-layout", bounds.withOrder(2).withOffsets(2).withRegions(List.of(regions)));
     }
 
@@ -233,9 +242,20 @@ public enum SuitePart {
             runs.scripted("bulk-edges", store, 30, BulkEdges::machine, BulkEdges::run);
             // Each size needs five chunks of a slab, which makes its table of chunks grow. A chunk holds the tags of 4
             // pages of 64K, or 16 of 16K, or 64 of 4K.
-            runs.scripted("bulk-stress", store, 1, BulkStress.machine(/* pages= */ 20, /* granules= */ 4096), BulkStress::run);
-            runs.scripted("bulk-stress", store, 1, BulkStress.machine(/* pages= */ 36, /* granules= */ 1024), BulkStress::run);
-            runs.scripted("bulk-stress", store, 1, BulkStress.machine(/* pages= */ 80, /* granules= */ 256), BulkStress::run);
+            runs.scripted(
+                    "bulk-stress",
+                    store,
+                    1,
+                    BulkStress.machine(/* pages= */ 20, /* granules= */ 4096),
+                    BulkStress::run);
+            runs.scripted(
+                    "bulk-stress",
+                    store,
+                    1,
+                    BulkStress.machine(/* pages= */ 36, /* granules= */ 1024),
+                    BulkStress::run);
+            runs.scripted(
+                    "bulk-stress", store, 1, BulkStress.machine(/* pages= */ 80, /* granules= */ 256), BulkStress::run);
         }
     }
 
@@ -261,7 +281,8 @@ public enum SuitePart {
         // The spill store lists the pages that it keeps in memory in a queue, which grows beyond 16 entries.
         for (int pagesInMemory : List.of(0, 3, 24)) {
             Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
-            runs.scripted("bulk-stress", store, 2, BulkStress.machine(/* pages= */ 80, /* granules= */ 4), BulkStress::run);
+            runs.scripted(
+                    "bulk-stress", store, 2, BulkStress.machine(/* pages= */ 80, /* granules= */ 4), BulkStress::run);
             runs.scripted("bulk-mix", store, 10, BulkMix::machine, BulkMix::run);
         }
         runs.scripted("slab-of-tags", Reference.MTE, 8, LargeForms::slabOfTags, BulkMix::run);

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.random.suite;
 
-import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.design.DesignPresets;
 import dev.pagetwin.checker.model.design.Mte2020Design;
+import dev.pagetwin.checker.model.design.SuiteDesigns;
 import dev.pagetwin.checker.model.random.PlannedRun;
 import dev.pagetwin.checker.model.random.RunBatch;
 import dev.pagetwin.checker.model.random.RunSchedule;
@@ -105,8 +105,9 @@ final class SuiteRuns {
         for (int number = 0; number < count; number++) {
             long runSeed = nextSeed();
             Preset preset = DesignPresets.fitting(preset(name, machine.apply(RandomNumbers.of(~runSeed))), design);
-            Compare compare =
-                    SuiteDesigns.contains(design) || design == Mte2020Design.CACHED ? Compare.REFINEMENT : Compare.STATE;
+            Compare compare = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED
+                    ? Compare.REFINEMENT
+                    : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
                     run.compareEvery(ModelSize.stepsPerComparison(preset.bounds()));

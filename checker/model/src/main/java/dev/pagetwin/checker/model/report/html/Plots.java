@@ -1,13 +1,11 @@
 package dev.pagetwin.checker.model.report.html;
 
-import java.util.function.ToDoubleFunction;
 import java.util.HashSet;
-import java.util.Set;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
@@ -204,7 +202,11 @@ public final class Plots {
 
     /** The highest coordinate of any point; 1 instead of 0, so that it can be divided by. */
     private static double maximum(Map<String, List<Point>> curves, ToDoubleFunction<Point> coordinate) {
-        double max = curves.values().stream().flatMap(List::stream).mapToDouble(coordinate).max().orElse(0);
+        double max = curves.values().stream()
+                .flatMap(List::stream)
+                .mapToDouble(coordinate)
+                .max()
+                .orElse(0);
         return max == 0 ? 1 : max;
     }
 

@@ -42,7 +42,8 @@ public final class RunPages {
         sections.add(lengthsSection(report));
         sections.add(stepsToDetectSection(report));
         addThroughputSection(sections, throughput, "steps per second");
-        return new RunPage("hunt", report.verdictLine(), List.of("seed " + report.seed()), found, sections, report.json());
+        return new RunPage(
+                "hunt", report.verdictLine(), List.of("seed " + report.seed()), found, sections, report.json());
     }
 
     private static Section lengthsSection(HuntReport report) {
@@ -156,7 +157,8 @@ public final class RunPages {
                     row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
                 } else if (why == null) {
                     row.add(Plots.Cell.missed(race + ": not reached"));
-                    missed.add(List.of(rows.get(activity), Ops.KINDS.get(operation).name()));
+                    missed.add(
+                            List.of(rows.get(activity), Ops.KINDS.get(operation).name()));
                 } else {
                     row.add(Plots.Cell.impossible(race + ": impossible: " + why));
                 }
@@ -268,7 +270,8 @@ public final class RunPages {
         for (ExplorationResult row : report.rows()) {
             List<Plots.Cell> line = new ArrayList<>();
             for (String op : totals.keySet()) {
-                line.add(operationCell(row.question().preset().name(), op, row.taken().get(op)));
+                line.add(operationCell(
+                        row.question().preset().name(), op, row.taken().get(op)));
             }
             cells.add(line);
         }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.report.html;
 
-import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.model.code.DesignOrigin;
 import dev.pagetwin.checker.model.twin.Design;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -110,8 +110,8 @@ final class SourceExcerpts {
         List<Line> lines = new ArrayList<>();
         int previous = 0;
         for (int number = 1; number <= text.size(); number++) {
-            boolean isNear =
-                    !places.subSet(number - CONTEXT_LINES, number + CONTEXT_LINES + 1).isEmpty();
+            boolean isNear = !places.subSet(number - CONTEXT_LINES, number + CONTEXT_LINES + 1)
+                    .isEmpty();
             boolean isInOpening = places.contains(NO_LINE) && number <= LINES_OF_WHOLE_FILE;
             if (isNear || isInOpening) {
                 lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), number > previous + 1));

@@ -46,9 +46,13 @@ record StateData(int from, int to, boolean isReadable, List<Timeline> objects, M
             }
         }
         // A timeline that sums up many pages comes first. A call in progress matters least, and comes last.
-        Comparator<Lane> displayOrder = Comparator.comparing((Lane lane) -> !lane.kind().isSummary())
+        Comparator<Lane> displayOrder = Comparator.comparing(
+                        (Lane lane) -> !lane.kind().isSummary())
                 .thenComparing(lane -> lane.kind() == LaneKind.CALL);
-        List<Timeline> timelines = shown.stream().sorted(displayOrder).map(lane -> timeline(lane, recording)).toList();
+        List<Timeline> timelines = shown.stream()
+                .sorted(displayOrder)
+                .map(lane -> timeline(lane, recording))
+                .toList();
         boolean isReadable = recording.after(recording.lastStep()).impl() != null;
         return new StateData(recording.firstStep(), recording.lastStep(), isReadable, timelines, leftOut);
     }

@@ -65,8 +65,9 @@ public final class Svg {
 
     /** Straight lines through the points. */
     public Svg polyline(String style, List<Point> points) {
-        String coordinates =
-                points.stream().map(point -> number(point.x()) + "," + number(point.y())).collect(Collectors.joining(" "));
+        String coordinates = points.stream()
+                .map(point -> number(point.x()) + "," + number(point.y()))
+                .collect(Collectors.joining(" "));
         return element("polyline", style, "", "points", coordinates);
     }
 

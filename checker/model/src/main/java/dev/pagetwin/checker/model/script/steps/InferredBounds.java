@@ -28,7 +28,15 @@ import java.util.Set;
  */
 final class InferredBounds {
     /** The largest machine that a step file can describe. */
-    private static final Bounds LARGEST = new Bounds(/* mms= */ 26, Va.MAX, Pfn.MAX, SlotId.MAX, /* granules= */ 4096, /* tags= */ 16, /* data= */ 16, Profile.DEFAULT)
+    private static final Bounds LARGEST = new Bounds(
+                    /* mms= */ 26,
+                    Va.MAX,
+                    Pfn.MAX,
+                    SlotId.MAX,
+                    /* granules= */ 4096,
+                    /* tags= */ 16,
+                    /* data= */ 16,
+                    Profile.DEFAULT)
             .withOffsets(1024)
             .withOrder(Bounds.MAX_ORDER);
 
@@ -70,40 +78,40 @@ final class InferredBounds {
         }
         inferred.roundUpAll();
         return inferred.sizes;
-        }
+    }
 
-        private void includeMinimum() {
+    private void includeMinimum() {
         for (String name : List.of("mms", "vas", "pages", "slots", "granules")) {
-        raiseTo(name, 1);
+            raiseTo(name, 1);
         }
         raiseTo("tags", 2);
         raiseTo("data", 2);
-        }
+    }
 
-        /**
-         * Adds a tag value that no step uses. Frames boot with the highest tag, and if a step stored that too, a stale
-         * tag would look like the stored one.
-         */
-        private void addSpareTag() {
+    /**
+     * Adds a tag value that no step uses. Frames boot with the highest tag, and if a step stored that too, a stale
+     * tag would look like the stored one.
+     */
+    private void addSpareTag() {
         raiseTo("tags", Math.min(sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
-        }
+    }
 
-        /** Takes over the settings that the other sizes depend on. */
-        private void includeSettings(Map<String, Word> settings) throws CexException {
+    /** Takes over the settings that the other sizes depend on. */
+    private void includeSettings(Map<String, Word> settings) throws CexException {
         includeSetting(settings, "cont", MAX_CONT);
         if (sizes.containsKey("order")) {
-        // A smaller folio would fill no contpte block.
-        int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault("cont", 1));
-        raiseTo("order", Math.min(blockOrder, Bounds.MAX_ORDER));
+            // A smaller folio would fill no contpte block.
+            int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault("cont", 1));
+            raiseTo("order", Math.min(blockOrder, Bounds.MAX_ORDER));
         }
         includeSetting(settings, "order", Bounds.MAX_ORDER);
         includeSetting(settings, "devices", MAX_DEVICES);
-        }
+    }
 
-        /**
-         * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
-         */
-        private void roundUpAll() {
+    /**
+     * Rounds the sizes up to whole folios and contpte blocks, with an equal number of slots on each swap device.
+     */
+    private void roundUpAll() {
         int block = Math.max(folioPages(), sizes.getOrDefault("cont", 1));
         int devices = sizes.getOrDefault("devices", 1);
         roundUp("mms", 1, LARGEST.mms());
@@ -112,7 +120,7 @@ final class InferredBounds {
         roundUp("slots", devices * folioPages(), LARGEST.slots());
         // One device is the default, which a bounds line omits.
         sizes.remove("devices", 1);
-        }
+    }
 
     private void includeSetting(Map<String, Word> settings, String name, int max) throws CexException {
         Word given = settings.get(name);

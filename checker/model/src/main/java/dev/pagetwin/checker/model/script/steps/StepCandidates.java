@@ -146,7 +146,8 @@ public final class StepCandidates {
         List<@Nullable Object> values = new ArrayList<>(arg.domain(bounds));
         // Null stands for page=none or slot=none, an injected allocation failure, which is never a default.
         values.removeIf(value -> value == null);
-        boolean triesOnlyFirstValue = DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null;
+        boolean triesOnlyFirstValue =
+                DEFAULT_TO_FIRST_VALUE.contains(arg.name()) || arg.type() == Op.Alloc.class || arg.implied() != null;
         if (triesOnlyFirstValue) {
             return values.subList(0, 1);
         }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.model.script.steps;
 
-import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.checker.model.twin.cleanup.KernelGoals;
+import dev.pagetwin.checker.model.twin.steps.Goal;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Actor;
@@ -56,10 +56,7 @@ public final class StepRefusals {
 
     /** Whether user space takes the step in a process that is inside a call, or that a fork is still filling. */
     private static boolean isInBusyProcess(Op op, Machine machine) {
-        return isUserStep(op)
-                && argument(op, "mm") instanceof MmId mm
-                && machine.alive(mm)
-                && machine.mmapLocked(mm);
+        return isUserStep(op) && argument(op, "mm") instanceof MmId mm && machine.alive(mm) && machine.mmapLocked(mm);
     }
 
     /** The lines of the page faults that make a step of user space possible; empty if none do. */

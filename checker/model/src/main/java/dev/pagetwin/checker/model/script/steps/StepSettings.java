@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.model.script.steps;
 
+import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.CexException;
 import dev.pagetwin.checker.model.cex.Line;
-import dev.pagetwin.checker.model.cex.BoundsReader;
 import dev.pagetwin.checker.model.cex.Printer;
 import dev.pagetwin.checker.model.cex.Word;
 import dev.pagetwin.checker.model.cex.Words;
@@ -78,14 +78,14 @@ final class StepSettings {
         Bounds bounds = BoundsReader.bounds(completedLine(BoundsReader.SIZES, sizes, defaults), parsed);
         requireConsistent(bounds, parsed);
         return bounds;
-        }
-        
-        /** Refuses settings that are valid alone but not together. */
-        private void requireConsistent(Bounds bounds, Profile parsed) throws CexException {
+    }
+
+    /** Refuses settings that are valid alone but not together. */
+    private void requireConsistent(Bounds bounds, Profile parsed) throws CexException {
         // If scrub= conflicts with regions=, point at one that the file has given. No preset has this conflict itself.
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
-            
+
             BoundsReader.requireStorageForScrub(bounds, scrubOrRegions);
         }
         Word claim = profile.get("claim");
@@ -96,13 +96,13 @@ final class StepSettings {
         Word slotCache = profile.get("slotcache");
         if (release != null && slotCache != null && parsed.slotCache() && !hasSlotCache(release)) {
             throw slotCache.unexpected("off, since " + release.text() + " has no swap slot cache");
-            }
+        }
     }
 
     private static boolean hasSlotCache(LinuxRelease release) {
         return release.takes(new FlushSlot(SlotId.of(0)));
     }
-    
+
     /** Whether the file says anything about the size of the machine. */
     boolean hasBounds() {
         return preset != null || !sizes.isEmpty();

@@ -117,7 +117,8 @@ public final class Cleanup {
         finishCalls();
         boolean hasCallInProgress = run.machine().mms().any(mm -> mm.call() != null);
         require(!hasCallInProgress, "finish its calls");
-        List<Offset> unreadShmem = new ArrayList<>(run.machine().file().entries().keys());
+        List<Offset> unreadShmem =
+                new ArrayList<>(run.machine().file().entries().keys());
         // The resident pages come first, since they may have to make room for the others.
         readMappings(/* inSwap= */ false, unreadShmem);
         readMappings(/* inSwap= */ true, unreadShmem);
@@ -305,7 +306,8 @@ public final class Cleanup {
         }
         for (Pfn page : run.machine().folios().keys()) {
             // What is left in the swap cache goes by freeing its slot, or else by reclaim.
-            boolean isInSwapCache = !run.machine().free(page) && run.machine().folio(page).cached();
+            boolean isInSwapCache =
+                    !run.machine().free(page) && run.machine().folio(page).cached();
             if (isInSwapCache && !run.takeIfEnabled(new FreeSwap(page))) {
                 run.reach(goals.swapOut(page));
                 finishCalls();

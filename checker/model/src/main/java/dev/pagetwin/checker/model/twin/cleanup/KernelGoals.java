@@ -85,7 +85,10 @@ public class KernelGoals {
 
     /** Goals that take the lowest free frame and slot. */
     public KernelGoals(Bounds bounds, Predicate<Op> allowed) {
-        this(allowed, new Placement(bounds.pages(), /* first= */ 0, /* stride= */ 0), new Placement(bounds.slots(), /* first= */ 0, /* stride= */ 0));
+        this(
+                allowed,
+                new Placement(bounds.pages(), /* first= */ 0, /* stride= */ 0),
+                new Placement(bounds.slots(), /* first= */ 0, /* stride= */ 0));
     }
 
     protected KernelGoals(Predicate<Op> allowed, Placement frames, Placement slots) {
@@ -184,7 +187,8 @@ public class KernelGoals {
         }
         if (folio.lock() == FolioLock.RECLAIM) {
             // Both steps are enabled only once the last PTE is unmapped.
-            Op writeOrDrop = folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
+            Op writeOrDrop =
+                    folio.dirty() ? new Reclaim.Writeback(head, OK) : new Reclaim.Drop(head, /* busy= */ false);
             Op afterUnmap = first(m, writeOrDrop);
             return afterUnmap != null ? afterUnmap : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
@@ -235,7 +239,8 @@ public class KernelGoals {
                 }
             }
             // No slot has a step left, so end the swapoff of whichever device is in it.
-            return first(m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
+            return first(
+                    m, m.bounds().deviceIds().stream().map(Swapoff.Finish::new).toArray(Op[]::new));
         };
     }
 

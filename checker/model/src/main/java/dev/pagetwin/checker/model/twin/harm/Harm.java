@@ -1,10 +1,10 @@
 package dev.pagetwin.checker.model.twin.harm;
 
 import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.spec.state.MmId;
+import dev.pagetwin.spec.state.Va;
 import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
-import dev.pagetwin.spec.state.Va;
-import dev.pagetwin.spec.state.MmId;
 
 /**
  * The user-visible effect of a bug. {@link HarmFinder} derives it from a state. A counterexample file records it as

@@ -1,11 +1,9 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import java.util.regex.Pattern;
-import java.util.ArrayList;
-import dev.pagetwin.spec.Checks.Place;
 import dev.pagetwin.checker.model.twin.harm.Stores.Kind;
 import dev.pagetwin.spec.Accounting;
 import dev.pagetwin.spec.Checks;
+import dev.pagetwin.spec.Checks.Place;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.invariant.Invariant;
 import dev.pagetwin.spec.invariant.Invariants;
@@ -13,7 +11,6 @@ import dev.pagetwin.spec.invariant.Liveness;
 import dev.pagetwin.spec.monitor.HardwareEvent;
 import dev.pagetwin.spec.monitor.Monitor;
 import dev.pagetwin.spec.monitor.Monitors;
-import dev.pagetwin.spec.state.Content;
 import dev.pagetwin.spec.state.Folio;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.IdMap;
@@ -24,9 +21,11 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Pte;
 import dev.pagetwin.spec.state.Va;
 import dev.pagetwin.spec.state.Vma;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -83,7 +82,10 @@ final class HarmFinder {
             Checks checks = new Checks();
             monitor.judge(before, events, checks);
             if (!checks.broken().isEmpty()) {
-                return fill(monitor.name(), monitor.rationale().harm(), checks.broken().get(0));
+                return fill(
+                        monitor.name(),
+                        monitor.rationale().harm(),
+                        checks.broken().get(0));
             }
         }
         Harm leak = findLeak(after, accounting);
@@ -148,7 +150,9 @@ final class HarmFinder {
             return new Harm.LeakedTags(name, place.toString());
         }
         Kind wrongRead = WRONG_READS.get(name);
-        if (wrongRead != null && place.parts().get(0) instanceof MmId mm && place.parts().get(1) instanceof Va va) {
+        if (wrongRead != null
+                && place.parts().get(0) instanceof MmId mm
+                && place.parts().get(1) instanceof Va va) {
             return new Harm.WrongRead(name, wrongRead, mm, va);
         }
         OwnStore ownStore = AFTER_OWN_STORE.get(name);
@@ -191,7 +195,9 @@ final class HarmFinder {
                 if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
                     return disagreement(id, " has mlocked ", va, ", but it is swapped out");
                 }
-                if (!after.mmapLocked(id) && pte instanceof Pte.Mapped entry && entry.prot().compareTo(vma.prot()) > 0) {
+                if (!after.mmapLocked(id)
+                        && pte instanceof Pte.Mapped entry
+                        && entry.prot().compareTo(vma.prot()) > 0) {
                     return disagreement(id, " has a PTE at ", va, " that permits more than its VMA");
                 }
             }
@@ -258,7 +264,8 @@ final class HarmFinder {
             } else if (isIdle && actual.locked() && !expected.folio(page).locked()) {
                 return disagreement("page frame ", page, " is never unlocked").so("its waiters hang");
             } else if (isDirty(expected, page) && !isDirty(after, page)) {
-                return disagreement("page frame ", page, " is wrongly marked clean").so("reclaim may discard its content");
+                return disagreement("page frame ", page, " is wrongly marked clean")
+                        .so("reclaim may discard its content");
             }
         }
         return null;
@@ -302,7 +309,8 @@ final class HarmFinder {
         return null;
     }
 
-    private static <K extends Id> @Nullable K firstCountedTooHigh(IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
+    private static <K extends Id> @Nullable K firstCountedTooHigh(
+            IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
         for (K id : counted.keys()) {
             if (counted.at(id) > (expected.has(id) ? expected.at(id) : 0)) {
                 return id;

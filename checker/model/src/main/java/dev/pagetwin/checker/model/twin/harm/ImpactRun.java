@@ -1,6 +1,6 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import dev.pagetwin.checker.model.twin.text.ValueText;
+import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Compare;
 import dev.pagetwin.checker.model.twin.Design;
 import dev.pagetwin.checker.model.twin.Divergence;
@@ -8,8 +8,8 @@ import dev.pagetwin.checker.model.twin.FailureClass;
 import dev.pagetwin.checker.model.twin.Implementation;
 import dev.pagetwin.checker.model.twin.LiveRun;
 import dev.pagetwin.checker.model.twin.Observer;
-import dev.pagetwin.checker.model.guard.Thrown;
 import dev.pagetwin.checker.model.twin.Twin;
+import dev.pagetwin.checker.model.twin.text.ValueText;
 import dev.pagetwin.spec.Bounds;
 import dev.pagetwin.spec.Machine;
 import dev.pagetwin.spec.Outcome;
@@ -42,7 +42,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public final class ImpactRun {
     /** User-space calls that never change stored values, even if they succeed when they should fail. */
-    private static final Set<String> CALLS_THAT_STORE_NOTHING = Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
+    private static final Set<String> CALLS_THAT_STORE_NOTHING =
+            Set.of("pin", "unpin", "mlock", "munlock", "willneed", "age", "ptrace");
 
     /** The text of the result that asks for a retry. A {@link Divergence} records results as text. */
     private static final String AGAIN = "failed EAGAIN";
@@ -106,7 +107,8 @@ public final class ImpactRun {
     }
 
     /** Takes over from a twin whose last step, {@code op}, has diverged. */
-    private static @Nullable ImpactRun atDivergence(Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
+    private static @Nullable ImpactRun atDivergence(
+            Twin twin, Stores stores, Op op, Machine before, Divergence divergence) {
         if (divergence.failure() == FailureClass.PROGRESS) {
             // A call cannot finish, or teardown leaks. The name of the broken property says which.
             return new ImpactRun(
@@ -133,16 +135,20 @@ public final class ImpactRun {
      */
     private static @Nullable ImpactRun afterStep(
             Implementation impl, Stores stores, Op op, Machine before, Outcome specOutcome, String implResult) {
-        boolean returnsValueToUser = Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
+        boolean returnsValueToUser =
+                Ops.kindOf(op).actor() != Actor.KERNEL && specOutcome.result() instanceof Result.Value;
         if (returnsValueToUser && !implResult.equals(specOutcome.result().text())) {
             return new ImpactRun(
                     impl,
                     stores,
                     before,
-                    HarmFinder.wrongResult(Ops.kindOf(op).name(), specOutcome.result().text(), implResult));
+                    HarmFinder.wrongResult(
+                            Ops.kindOf(op).name(), specOutcome.result().text(), implResult));
         }
         // The step had to fail because someone else holds the page, but the implementation has gone ahead.
-        boolean ignoredExtraReference = hasExtraReference(op) && specOutcome.result() instanceof Result.Failed && implResult.equals(Result.OK.text());
+        boolean ignoredExtraReference = hasExtraReference(op)
+                && specOutcome.result() instanceof Result.Failed
+                && implResult.equals(Result.OK.text());
         if (ignoredExtraReference) {
             return new ImpactRun(
                     impl, stores, before, HarmFinder.stolenPage(Ops.kindOf(op).name()));
@@ -154,7 +160,10 @@ public final class ImpactRun {
         try {
             Machine now = impl.machine(validRecord);
             return new ImpactRun(
-                    impl, stores, now, HarmFinder.findHarm(before, impl.events(), now, impl.accounting(validRecord), stores));
+                    impl,
+                    stores,
+                    now,
+                    HarmFinder.findHarm(before, impl.events(), now, impl.accounting(validRecord), stores));
         } catch (Throwable e) {
             // The state is too corrupt to evaluate.
             Thrown.caught(e);
@@ -187,7 +196,9 @@ public final class ImpactRun {
             Machine now = impl.machine(twin.machine());
             // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
             boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
-            if (retriesWrongly && statesBeforeSteps.stream().anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
+            if (retriesWrongly
+                    && statesBeforeSteps.stream()
+                            .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
                 return HarmFinder.livelock(Ops.kindOf(ops.get(ops.size() - 1)).name());
             }
             boolean bothFailed =

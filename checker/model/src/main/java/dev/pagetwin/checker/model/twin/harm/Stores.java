@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.model.twin.harm;
 
-import java.util.function.Predicate;
 import dev.pagetwin.spec.Result;
 import dev.pagetwin.spec.id.RacingAccess;
 import dev.pagetwin.spec.op.Op;
@@ -17,6 +16,7 @@ import dev.pagetwin.spec.state.Va;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**

@@ -22,7 +22,6 @@ import dev.pagetwin.spec.state.Offset;
 import dev.pagetwin.spec.state.Page;
 import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.SharedFile;
-import dev.pagetwin.spec.state.Slot;
 import dev.pagetwin.spec.state.SlotId;
 import dev.pagetwin.spec.state.SwapDeviceId;
 import dev.pagetwin.spec.state.Tags;
@@ -91,6 +90,7 @@ public final class Abstraction {
 
     /** Compares {@link #packedTags} with the specification's tags. */
     private final EqualTags equalTags;
+
     private final MmAbstraction addressSpaces;
     private final SwapAbstraction swap;
 
@@ -377,7 +377,8 @@ public final class Abstraction {
     /** Whether the implementation's counters have the expected values. */
     private boolean agreesOnCounts(ReferenceCounts expectedCounts) {
         for (int pfn = 0; pfn < bounds.pages(); pfn++) {
-            if (expectedCounts.references(pfn) != view.refcount(pfn) || expectedCounts.mappings(pfn) != view.mapcount(pfn)) {
+            if (expectedCounts.references(pfn) != view.refcount(pfn)
+                    || expectedCounts.mappings(pfn) != view.mapcount(pfn)) {
                 return false;
             }
         }
@@ -427,7 +428,9 @@ public final class Abstraction {
         return new Folio(
                 view.order(pfn),
                 view.lock(pfn),
-                migrationTarget == null ? null : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn)),
+                migrationTarget == null
+                        ? null
+                        : new Destination(migrationTarget, view.moved(pfn), view.awaitsCopy(pfn)),
                 view.dirty(pfn),
                 view.writeback(pfn),
                 slot < 0 ? null : SlotId.of(slot),
@@ -461,7 +464,9 @@ public final class Abstraction {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
         if (slot == null) {
             return spec.mms()
-                    .any(mm -> mm.call() instanceof Call.SwappingIn swapIn && !swapIn.bypass() && Objects.equals(id, swapIn.page()));
+                    .any(mm -> mm.call() instanceof Call.SwappingIn swapIn
+                            && !swapIn.bypass()
+                            && Objects.equals(id, swapIn.page()));
         }
         return page.tags().equals(spec.tagStore().saved().get(slot));
     }

@@ -54,12 +54,13 @@ final class MmAbstraction {
             int vaIndex = va.index();
             Pte expected = specified.ptes().get(va);
             Pte actual = pte(mm, vaIndex);
-            boolean pteAgrees =
-                    Objects.equals(actual, expected) || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
+            boolean pteAgrees = Objects.equals(actual, expected)
+                    || Objects.equals(tolerateContpteBits(id, actual, expected, spec), expected);
             if (!pteAgrees
                     || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
                     || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
-                    || !Objects.equals(leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
+                    || !Objects.equals(
+                            leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
                 return false;
             }
         }
@@ -189,7 +190,8 @@ final class MmAbstraction {
                         va, Pfn.of(calls.page(mm)), Pfn.of(calls.block(mm)), calls.tries(mm), calls.allocating(mm));
             case POKING -> new Call.Poking(Pfn.of(calls.page(mm)));
             case SWAPPING_IN ->
-                new Call.SwappingIn(va, SlotId.of(calls.slot(mm)), Abstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
+                new Call.SwappingIn(
+                        va, SlotId.of(calls.slot(mm)), Abstraction.pfnOrNull(calls.page(mm)), calls.bypass(mm));
             case INSTALLING -> new Call.Installing(va, SlotId.of(calls.slot(mm)), Pfn.of(calls.page(mm)));
         };
     }

@@ -90,7 +90,8 @@ final class SwapAbstraction {
             SlotState state = view.slotState(id.index());
             Slot specified = spec.slot(id);
             boolean inUse = state == SlotState.IN_USE;
-            boolean lacksSpecifiedContent = !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id));
+            boolean lacksSpecifiedContent =
+                    !inUse && (specified.data() != 0 || spec.tagStore().saved().has(id));
             if (state != specified.state() || lacksSpecifiedContent) {
                 Page content = inUse ? ReportedMachine.content(spec, id) : spec.blank();
                 differing.putIfAbsent(id, new ReportedMachine.Slot(state, content));

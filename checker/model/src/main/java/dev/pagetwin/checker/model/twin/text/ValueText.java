@@ -1,21 +1,21 @@
 package dev.pagetwin.checker.model.twin.text;
 
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.List;
-import dev.pagetwin.spec.id.Rejection;
-import dev.pagetwin.spec.id.Errno;
 import dev.pagetwin.spec.Result;
+import dev.pagetwin.spec.id.Errno;
+import dev.pagetwin.spec.id.Rejection;
 import dev.pagetwin.spec.op.Op;
 import dev.pagetwin.spec.op.catalog.OpKind;
 import dev.pagetwin.spec.state.AccessFlag;
 import dev.pagetwin.spec.state.Id;
 import dev.pagetwin.spec.state.Offset;
 import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /** Formats specification values for diffs, counterexample files and tables. */
@@ -65,7 +65,10 @@ public final class ValueText {
         if (text.matches("[0-9a-f]{1,8}")) {
             candidates.add(new Result.Value(Integer.parseUnsignedInt(text, 16)));
         }
-        return candidates.stream().filter(result -> result.text().equals(text)).findFirst().orElse(null);
+        return candidates.stream()
+                .filter(result -> result.text().equals(text))
+                .findFirst()
+                .orElse(null);
     }
 
     /** Formats a record as its name and its components, as in {@code present page=p0 dirty=yes}. */

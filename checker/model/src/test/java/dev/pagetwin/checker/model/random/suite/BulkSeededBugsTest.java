@@ -63,7 +63,10 @@ class BulkSeededBugsTest {
     void aFailureIsKeptAsAShortFileThatPassesAfterTheFix() throws Exception {
         String text;
         try (SeededBulkLoader loader = SeededBulkLoader.compile(
-                directory, "bulk/ChangeRuns", "k.mms.vmaRunLength(mm, va, limitToBlock(at, max))", "limitToBlock(at, max)")) {
+                directory,
+                "bulk/ChangeRuns",
+                "k.mms.vmaRunLength(mm, va, limitToBlock(at, max))",
+                "limitToBlock(at, max)")) {
             text = (String) loader.loadClass(WithBug.class.getName())
                     .getMethod("counterexample")
                     .invoke(null);

@@ -50,7 +50,8 @@ final class TreeWatch implements AutoCloseable {
         Path git = tree.resolve(".git");
         if (Files.isRegularFile(git)) {
             // In a worktree, .git is a file that names the real directory.
-            git = tree.resolve(Directories.text(git).replaceFirst("^gitdir:", "").strip());
+            git = tree.resolve(
+                    Directories.text(git).replaceFirst("^gitdir:", "").strip());
         }
         return Files.isDirectory(git) ? List.of(git.resolve("HEAD"), git.resolve("logs/HEAD")) : List.of();
     }

@@ -188,33 +188,33 @@ final class UnitParser {
             addEnumerators(brace);
         } else if (words.stream().limit(2).anyMatch(word -> word.startsWith("DEFINE_")) && words.contains("(")) {
             endUnit(Kind.DEFINITION, words.get(words.indexOf("(") + 1));
-            } else if (brace < 0 && onlyDeclares(words)) {
-                endUnit(Kind.DECLARATION, "");
-            } else {
-                endUnit(Kind.DEFINITION, definedName(words));
+        } else if (brace < 0 && onlyDeclares(words)) {
+            endUnit(Kind.DECLARATION, "");
+        } else {
+            endUnit(Kind.DEFINITION, definedName(words));
+        }
+    }
+
+    /** Whether the words are a prototype, an extern variable, or a forward declaration such as "struct page;". */
+    private static boolean onlyDeclares(List<String> words) {
+        boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
+        return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
+    }
+
+    /** The last name of a typedef, or else the last name before an initialiser, an array size or a body. */
+    private static String definedName(List<String> words) {
+        boolean isTypedef = words.contains("typedef");
+        String name = "";
+        for (String word : words) {
+            if (!isTypedef && "=[{)".contains(word)) {
+                break;
+            }
+            if (Token.isName(word) && !word.matches(VARIABLE_ATTRIBUTES)) {
+                name = word;
             }
         }
-
-        /** Whether the words are a prototype, an extern variable, or a forward declaration such as "struct page;". */
-        private static boolean onlyDeclares(List<String> words) {
-            boolean isForwardDeclaration = words.size() == 3 && words.contains("struct");
-            return !words.contains("=") && (words.contains("(") || words.contains("extern") || isForwardDeclaration);
-        }
-
-        /** The last name of a typedef, or else the last name before an initialiser, an array size or a body. */
-        private static String definedName(List<String> words) {
-            boolean isTypedef = words.contains("typedef");
-            String name = "";
-            for (String word : words) {
-                if (!isTypedef && "=[{)".contains(word)) {
-                    break;
-                }
-                if (Token.isName(word) && !word.matches(VARIABLE_ATTRIBUTES)) {
-                    name = word;
-                }
-            }
-            return name;
-        }
+        return name;
+    }
 
     /** Adds a definition for each enumerator of the pending enum, whose opening brace is at this index. */
     private void addEnumerators(int brace) {

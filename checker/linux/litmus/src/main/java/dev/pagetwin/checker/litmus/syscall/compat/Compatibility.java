@@ -3,17 +3,17 @@ package dev.pagetwin.checker.litmus.syscall.compat;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
 import dev.pagetwin.checker.litmus.syscall.Violation;
-import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Set;
@@ -78,16 +78,20 @@ public final class Compatibility {
     /**
      * Finds the first difference in the first {@code calls} calls. Returns null if it is acceptable, or none exists.
      */
-    private static @Nullable Violation judgeFirstDifference(Program program, List<Observation> base, List<Observation> patched, int calls) {
+    private static @Nullable Violation judgeFirstDifference(
+            Program program, List<Observation> base, List<Observation> patched, int calls) {
         for (int i = 0; i < calls; i++) {
             Call call = program.calls().get(i);
-            Mismatch difference = mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
+            Mismatch difference =
+                    mayReturnAnything(call) ? null : Observation.firstDifference(base.get(i), patched.get(i));
             if (difference == null) {
                 continue;
             }
             if (dropsRefusal(call, difference)) {
-                String refusal = difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(baseValue(difference)) : "";
-                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal).inCall(i);
+                String refusal =
+                        difference.kind() == Kind.WRONG_RESULT ? " with " + Errno.text(baseValue(difference)) : "";
+                return new Violation(difference, "accepts a tagged address, which the base refuses" + refusal)
+                        .inCall(i);
             }
             if (differsOnlyInPageCount(call, difference)) {
                 continue;
@@ -139,9 +143,7 @@ public final class Compatibility {
 
     /** Whether a read of pagemap has returned fewer entries than on the base. */
     public static boolean isShortRead(Call call, Mismatch result) {
-        return readsPagemap(call)
-                && result.found() >= 0
-                && result.found() < baseValue(result);
+        return readsPagemap(call) && result.found() >= 0 && result.found() < baseValue(result);
     }
 
     /**
@@ -184,7 +186,8 @@ public final class Compatibility {
      * on the base, or if the specification allows the patched kernel's whole run. Where the specification cannot judge
      * the run, only {@link #dependsOnZeroPage} excuses the difference.
      */
-    private static boolean allowsAccess(Program program, List<Observation> patched, Observation.Access onBase, Mismatch difference) {
+    private static boolean allowsAccess(
+            Program program, List<Observation> patched, Observation.Access onBase, Mismatch difference) {
         if (onBase.fault() != Fault.NONE) {
             return true;
         }
@@ -197,7 +200,8 @@ public final class Compatibility {
             }
         }
         // Replays the patched kernel's run on the specification, without the settings that it does not model.
-        Call checkedSetup = program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0);
+        Call checkedSetup =
+                program.setup().with(Arg.UNCHECKED, false).with(Arg.POOL, 0).with(Arg.HANDLER, 0);
         SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
@@ -284,8 +288,8 @@ public final class Compatibility {
             case WRONG_FAULT ->
                 page + ": got " + Violation.text(Fault.values()[(int) value.found()]) + ", and no fault on the base";
             default ->
-                page + ", granule " + value.granule() + ": read " + value.found() + ", and "
-                        + baseValue(value) + " on the base";
+                page + ", granule " + value.granule() + ": read " + value.found() + ", and " + baseValue(value)
+                        + " on the base";
         };
     }
 }

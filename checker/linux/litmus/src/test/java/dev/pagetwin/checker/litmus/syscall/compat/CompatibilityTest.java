@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.litmus.syscall.compat;
 
-import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import dev.pagetwin.checker.litmus.syscall.Errno;
-import dev.pagetwin.checker.litmus.syscall.Observation;
-import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.Violation;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.CallType;
+import dev.pagetwin.checker.litmus.syscall.Errno;
+import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
+import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;

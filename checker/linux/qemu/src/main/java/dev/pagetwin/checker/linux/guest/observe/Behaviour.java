@@ -8,10 +8,10 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -58,6 +58,7 @@ public final class Behaviour {
 
     /** The absolute value of each counter, by name. */
     private final Map<String, Long> counters = new LinkedHashMap<>();
+
     private final List<PageState> pages = new ArrayList<>();
 
     /** Whether a call works on all memory, so that the counters of the whole machine cannot be compared. */
@@ -229,9 +230,11 @@ public final class Behaviour {
             switch (file) {
                 case "range" -> range = body.get(0);
                 case "smaps" ->
-                    Smaps.parse(range, body).forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, process, value));
+                    Smaps.parse(range, body)
+                            .forEach((name, value) -> putUnlessIgnored(Category.PROCESS, name, process, value));
                 case "status" ->
-                    body.forEach(line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", process, rest(line)));
+                    body.forEach(
+                            line -> putUnlessIgnored(Category.PROCESS, key(line) + " in status", process, rest(line)));
                 case "file" ->
                     body.forEach(
                             line -> putCounter(key(line), "of the file", CounterFiles.number(rest(line)), rest(line)));

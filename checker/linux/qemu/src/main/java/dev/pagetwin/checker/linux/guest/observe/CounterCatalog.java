@@ -111,7 +111,8 @@ final class CounterCatalog {
         }
         values.putAll(slabs);
         for (StatisticsFile file : FILES) {
-            withoutDelimiters(files.entries(file.path())).forEach((name, value) -> values.put(file.counter(name), value));
+            withoutDelimiters(files.entries(file.path()))
+                    .forEach((name, value) -> values.put(file.counter(name), value));
         }
         for (LeakCounter counter : sysfsCounters) {
             values.put(counter, sum(counter, files));

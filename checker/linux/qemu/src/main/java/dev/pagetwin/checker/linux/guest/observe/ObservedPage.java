@@ -85,10 +85,10 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return program.calls().stream()
                 .filter(call -> call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private"))
                 .anyMatch(mmap -> moves || isInRangeOf(mmap));
-        }
+    }
 
-        private boolean isInRangeOf(Call call) {
-            return call.va() <= state.page() && state.page() < call.range().end();
+    private boolean isInRangeOf(Call call) {
+        return call.va() <= state.page() && state.page() < call.range().end();
     }
 
     /**

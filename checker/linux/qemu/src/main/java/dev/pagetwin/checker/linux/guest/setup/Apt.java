@@ -99,7 +99,8 @@ final class Apt {
 
     /** The exception for a failed run of apt, given its error line. */
     private SetupException notFetched(String reason) {
-        return failure(suite.word() + " at " + mirror.sites(sharedDirectory()).main() + ": cannot be fetched, ", reason);
+        return failure(
+                suite.word() + " at " + mirror.sites(sharedDirectory()).main() + ": cannot be fetched, ", reason);
     }
 
     /** Chooses the exception by apt's own error line, which follows {@code opening} in the message. */
@@ -175,7 +176,8 @@ final class Apt {
         if (mirror.expired()) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        String host = new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
+        String host =
+                new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
         host.lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .forEach(lines::add);

@@ -125,7 +125,9 @@ public record BuiltKernel(KernelCache cache) {
                 }
             }
             if (readUnsigned(bytes, MAGIC_AT, Integer.BYTES) != MAGIC) {
-                String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC ? "; use " + BUILT + " instead of vmlinux" : "";
+                String hint = readUnsigned(bytes, 0, Integer.BYTES) == ELF_MAGIC
+                        ? "; use " + BUILT + " instead of vmlinux"
+                        : "";
                 throw new SetupException(file + ": is no kernel image for arm64, uncompressed or gzip" + hint);
             }
             long expected = declaredLength(bytes);

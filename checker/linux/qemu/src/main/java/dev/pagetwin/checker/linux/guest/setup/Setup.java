@@ -58,6 +58,7 @@ public final class Setup {
     private final Consumer<String> progress;
     /** The apt configuration for each suite and architecture. It is valid only while the lock is held. */
     private final Map<String, Apt> apts = new HashMap<>();
+
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
     /** Names this run's directory for apt. The apt of a killed run may still lock and write its own. */
@@ -65,6 +66,7 @@ public final class Setup {
 
     /** Whether tools on PATH may be used. */
     private boolean usesPath = true;
+
     private @Nullable Sandbox sandbox;
     private @Nullable VmHost host;
     private @Nullable Toolchain toolchain;
@@ -153,7 +155,8 @@ public final class Setup {
      */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
         return locked(() -> {
-            boolean mustCompileExecutor = GuestProgram.executor(cache).anyBuild().isEmpty();
+            boolean mustCompileExecutor =
+                    GuestProgram.executor(cache).anyBuild().isEmpty();
             requireNoneMissing(missingPrograms(mustCompileExecutor));
             if (BuiltKernel.names(kernel)) {
                 KernelImage own =

@@ -46,6 +46,7 @@ final class Guest implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 1 << 24;
     /** The exit code of a process that a signal has killed is this plus the signal's number. */
     private static final int KILLED_BY_SIGNAL = 128;
+
     private static final Protocol.Message[] MESSAGES = Protocol.Message.values();
 
     private final Sandbox sandbox;
@@ -58,9 +59,11 @@ final class Guest implements AutoCloseable {
     private @Nullable String lacking;
     /** Runs when a hook has stopped the guest for gdb. */
     private Runnable onWaitForGdb = () -> {};
+
     private int pageSize;
     /** Whether the kernel has stalled or panicked. */
     private boolean halted;
+
     private boolean closed;
 
     private Guest(Sandbox sandbox, Process qemu) {

@@ -2,13 +2,7 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
-import dev.pagetwin.checker.litmus.syscall.Memory;
-import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
-import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
-import dev.pagetwin.spec.monitor.ContpteRule;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -16,11 +10,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Locale;
-import java.util.StringJoiner;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * The binary format in which three parties talk to each other:
@@ -99,6 +88,7 @@ public final class Protocol {
     static final int NO_CALL = -1;
     /** The most {@link Setting}s of a guest, and the sizes of the two fields of {@code struct setting}. */
     public static final int MAX_SETTINGS = 64;
+
     static final int SETTING_PATH_SIZE = 200;
     static final int SETTING_LINE_SIZE = 800;
     /** The number of NUMA nodes. */

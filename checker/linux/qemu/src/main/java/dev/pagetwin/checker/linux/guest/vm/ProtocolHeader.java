@@ -2,10 +2,10 @@ package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.ThreadAbi;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.spec.monitor.ContpteRule;
 import java.util.Locale;
 import java.util.StringJoiner;

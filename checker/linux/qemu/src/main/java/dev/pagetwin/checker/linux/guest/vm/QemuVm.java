@@ -57,6 +57,7 @@ final class QemuVm implements Vm {
     private final VmConfig config;
     /** Why this VM must boot again to return to a state; null if snapshots work. */
     private final @Nullable String slowBecause;
+
     private Guest guest;
     /** The state that the guest is in. */
     private State state = INITIAL;

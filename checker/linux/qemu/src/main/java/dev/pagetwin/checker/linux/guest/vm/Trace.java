@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.guest.vm;
 
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -41,7 +41,7 @@ public final class Trace {
     /** Matches a character that is not printable ASCII. A broken kernel can send any bytes. */
     private static final String UNPRINTABLE = "[^ -~]";
 
-    /** The same, but allows newlines and tabs. */
+    /** A character that is not printable ASCII, a newline or a tab. */
     private static final String UNPRINTABLE_IN_LOG = "[^\n\t -~]";
 
     /** How a request ended. After a stall or a panic the guest must be reset or restored. */
@@ -137,6 +137,7 @@ public final class Trace {
     private final SortedMap<Integer, GuestState> states = new TreeMap<>();
     /** The records of the kernel log, by their sequence numbers. */
     private final SortedMap<Long, Hooks.Logged> log = new TreeMap<>();
+
     private final List<Hooks.Entry> entries = new ArrayList<>();
     private final Set<ExecutorError> errors = new LinkedHashSet<>();
     private final MmuTrace mmu = new MmuTrace();
@@ -144,12 +145,14 @@ public final class Trace {
     private @Nullable Trace earlier;
     /** The cached result of {@link #coverage()}. */
     private @Nullable BitSet coverage;
+
     private long[] stack = {};
     private long waitStatus;
     private long instructions;
     private long instructionsBeforePause;
     /** How many of {@link #coverageBatches} were copied from {@link #earlier}. */
     private int batchesBeforePause;
+
     private int firstCall;
     private int busyStates;
     private boolean fastPaths;

@@ -34,6 +34,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private @Nullable String symbols;
     /** The pools for the two variants of this image, each created on first use. */
     private @Nullable VmPool recording;
+
     private @Nullable VmPool readingState;
     private volatile boolean closed;
 

@@ -174,10 +174,12 @@ public final class Conformance {
 
     /** The states in which the starts of all workloads so far have ended. */
     private final Set<EndState> endStates = new HashSet<>();
+
     private final PageSource linux;
 
     /** The operations that the kernel's release has, and its usual choices of policy. */
     private final Choosing release;
+
     private final Progress progress;
 
     /** The number of calls that were compared so far. */
@@ -238,7 +240,8 @@ public final class Conformance {
             return false;
         }
         Identity identity = afterStart.get(0).identity();
-        boolean isNew = endStates.add(new EndState(workload.name(), workload.start().setup(), workload.addresses(), identity));
+        boolean isNew =
+                endStates.add(new EndState(workload.name(), workload.start().setup(), workload.addresses(), identity));
         return isNew && endStates(workload.name()) <= MAX_FOLLOWED;
     }
 
@@ -312,7 +315,8 @@ public final class Conformance {
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
             List<AbstractPage> masked = withoutFlags(ignored, observed);
-            Set<WorkloadModel.State> nearlyAgreeing = resultsByPages(model, ends, ignored).get(masked);
+            Set<WorkloadModel.State> nearlyAgreeing =
+                    resultsByPages(model, ends, ignored).get(masked);
             return nearlyAgreeing == null
                     ? null
                     : new Node(program.calls(), memory, masked, nearlyAgreeing, ignored, limits);

@@ -72,7 +72,8 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         limits.forEach((limit, titles) -> {
             PlanLimit reported = limit.name();
             if (titles.contains(title)) {
-                left.removeIf(mismatch -> reported == null || mismatch.limitsMet().contains(reported));
+                left.removeIf(
+                        mismatch -> reported == null || mismatch.limitsMet().contains(reported));
             }
         });
         return left;

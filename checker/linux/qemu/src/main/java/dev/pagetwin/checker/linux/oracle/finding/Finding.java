@@ -214,7 +214,8 @@ public record Finding(List<Program> earlier, Program program, Failure failure) {
      * does not drift, which would look like a leak that is gone.
      */
     private boolean checksLeaksAlike(Runner fixed, Runner failing) {
-        List<ExecutorError> errorsOfFailing = new ArrayList<>(failing.vm().bootTrace().errors());
+        List<ExecutorError> errorsOfFailing =
+                new ArrayList<>(failing.vm().bootTrace().errors());
         // The outcomes do not matter here. Each runner collects the errors of its leak check.
         runOn(failing, Runner.FEW_LEAK_READINGS);
         runOn(fixed, Runner.FEW_LEAK_READINGS);

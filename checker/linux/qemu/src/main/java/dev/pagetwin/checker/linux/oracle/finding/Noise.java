@@ -69,9 +69,9 @@ public final class Noise {
         List<V> tried = new ArrayList<>();
         // The stream is lazy, so this stops at the first variant in which the difference is not absent from the base.
         Sighting sighting = variants.map(variant -> {
-            tried.add(variant);
-            return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
-        })
+                    tried.add(variant);
+                    return stop.requested() ? Sighting.UNKNOWN : onBase.apply(variant);
+                })
                 .filter(answer -> answer != Sighting.ABSENT)
                 .findFirst()
                 .orElse(Sighting.ABSENT);

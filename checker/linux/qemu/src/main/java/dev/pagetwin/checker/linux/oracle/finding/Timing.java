@@ -92,7 +92,8 @@ public final class Timing {
         if (!reproduces && !exact.crashed() && reachesCode) {
             // Run variants until one shows the recorded failure, and count those before it.
             long misses = variants(runner, finding, BUDGET)
-                    .takeWhile(variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
+                    .takeWhile(
+                            variant -> !collectNewFailures(variant, variant.runOn(runner, Runner.LEAK_READINGS), found))
                     .count();
             variants = contains(found, finding.failure()) ? misses + 1 : misses;
         }
@@ -129,7 +130,8 @@ public final class Timing {
 
     /** The programs of a finding without their races, signals and injected failures. */
     public static Finding withoutTimedEvents(Finding finding) {
-        List<Program> earlier = finding.earlier().stream().map(Timing::withoutTimedEvents).toList();
+        List<Program> earlier =
+                finding.earlier().stream().map(Timing::withoutTimedEvents).toList();
         return new Finding(earlier, withoutTimedEvents(finding.program()), finding.failure());
     }
 
@@ -319,7 +321,9 @@ public final class Timing {
 
     /** The times on both sides of one, at growing distances: +4, -4, +16, -16, +36 and so on. */
     private static IntStream timesAround(int time) {
-        return IntStream.rangeClosed(1, NEAR_DELAYS).map(i -> NEAR_STEP * i * i).flatMap(distance -> IntStream.of(time + distance, time - distance));
+        return IntStream.rangeClosed(1, NEAR_DELAYS)
+                .map(i -> NEAR_STEP * i * i)
+                .flatMap(distance -> IntStream.of(time + distance, time - distance));
     }
 
     /** One variant for each value of an argument of the call at {@code index}. */

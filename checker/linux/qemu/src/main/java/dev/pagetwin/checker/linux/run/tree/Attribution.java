@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -11,6 +9,8 @@ import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.patch.Bisection;

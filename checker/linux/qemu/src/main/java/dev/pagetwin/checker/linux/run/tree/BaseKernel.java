@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.vm.ExecutorError;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.Guests;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
@@ -54,7 +54,8 @@ final class BaseKernel {
         // The lines that the reversed series adds are those that the series deletes.
         PatchCoverage reversed = kernels.coverage(kernels.series().reversed(), build);
         BitSet deletedCode = reversed.added();
-        deletedCode.or(reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
+        deletedCode.or(
+                reversed.branches(new Stacks(build, kernels.target().setup().toolchain())));
         VmConfig vm = session.vm(build).withChangedCode(deletedCode);
         session.context().progress().at("booting the base", 0, 0);
         Runner runner = guests.runner(vm);

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.FailurePages;
-import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.TestResult;
@@ -13,6 +11,8 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.Finding;
 import dev.pagetwin.checker.linux.report.PatchReport;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.FailurePages;
+import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
@@ -111,7 +111,8 @@ final class Blame {
             return VerdictTable.judge(new FailureWithoutBase(test));
         }
         if (run == null) {
-            return bisectLater(withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
+            return bisectLater(
+                    withChangedLine(test), Symptom.ofBoot(base.bootErrors()), Hint.NONE, report::explainBoot);
         }
         Finding finding = run.regressions().get(test.name());
         if (finding == null) {
@@ -134,8 +135,8 @@ final class Blame {
         // one of those has caused the damage.
         boolean blamesEarlier =
                 !finding.earlier().isEmpty() && inLastProgram.functionsThatRan().isEmpty();
-        PatchReport.CodeThatRan ran =
-                new PatchReport.CodeThatRan(inEarlierPrograms, inLastProgram, blamesEarlier ? inEarlierPrograms : inLastProgram);
+        PatchReport.CodeThatRan ran = new PatchReport.CodeThatRan(
+                inEarlierPrograms, inLastProgram, blamesEarlier ? inEarlierPrograms : inLastProgram);
         TestResult withPage = new FailurePages(run).withPage(test, finding, cex);
         StateTable pages = new FailurePages(run).table(finding);
         // The reproducer is tested on this session's guests, which are gone when the patch is known.
@@ -197,14 +198,16 @@ final class Blame {
         Failure failure = finding.failure();
         String detail = session.kernels().stacks().withLines(failure.detail());
         String raceStacks = session.kernels().stacks().withLines(String.join("\n", failure.raceStacks()));
-        Failure symbolized = failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
+        Failure symbolized =
+                failure.withDetail(detail).withRaceStacks(raceStacks.lines().toList());
         return new Finding(finding.earlier(), finding.program(), symbolized);
     }
 
     /** Makes a C program that shows a failure, and tests it on both kernels. */
     private Reproducers.Reproducer makeReproducer(KernelCex cex, KernelRun run, BaseKernel base) {
         RunContext context = session.context();
-        ProgramBuilder builder = new ProgramBuilder(session.kernels().target().setup(), /* linux= */ null, Overlay.NONE, context.progress());
+        ProgramBuilder builder = new ProgramBuilder(
+                session.kernels().target().setup(), /* linux= */ null, Overlay.NONE, context.progress());
         Path workDirectory = Directories.parent(base.vm().initramfs());
         return new Reproducers(builder, workDirectory, context.stop()).of(cex, run.runner(), base.runner());
     }

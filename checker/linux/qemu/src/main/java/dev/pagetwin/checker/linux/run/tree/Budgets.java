@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.KernelSearch;
 import dev.pagetwin.checker.common.result.Budget;
+import dev.pagetwin.checker.linux.run.KernelSearch;
 import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.Set;
 

@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.BuiltTree;
-import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -14,14 +12,16 @@ import dev.pagetwin.checker.linux.guest.vm.MemoryOptions;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.BuiltTree;
+import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.series.coverage.Stacks;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.kbuild.CompileError;
-import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.MiddlePatch;
 import dev.pagetwin.checker.linux.series.kbuild.Warning;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -95,7 +95,8 @@ record BuiltSeries(
                 baseError.lines().forEach(line -> summary.line(Topic.BASE, line));
                 summary.caveat("the base does not build");
                 summary.line(Topic.BASE, "without a base, warnings and the patches before the last are not checked");
-                return reportBuilds(target, series, builder, null, buildDespiteBrokenBase(builder, series, baseError), summary);
+                return reportBuilds(
+                        target, series, builder, null, buildDespiteBrokenBase(builder, series, baseError), summary);
             }
         }
         return reportBuilds(target, series, builder, base, builder.build(series, series.patched()), summary);

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.KernelFailures;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.text.Wrap;
@@ -10,6 +9,7 @@ import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.finding.ProgramSlice;
 import dev.pagetwin.checker.linux.report.SearchReport;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.KernelFailures;
 import dev.pagetwin.checker.linux.series.patch.Bisection;
 import dev.pagetwin.checker.linux.series.patch.Bisection.Hint;
 import dev.pagetwin.checker.linux.series.patch.Culprit;
@@ -35,7 +35,8 @@ record ChangeBlame(KernelPair pair) {
                 .ask(
                         KernelFailures.name(change.counterexample()),
                         SearchReport.headline(change),
-                        new Attribution.Question(session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));
+                        new Attribution.Question(
+                                session, Symptom.ofChange(change), bisection, ChangeBlame::withCulprit));
         return () -> bisection.culprit().text();
     }
 

@@ -1,14 +1,14 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.ChangeResults;
-import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.KernelRun;
-import dev.pagetwin.checker.linux.run.KernelSearch;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.linux.guest.vm.GuestException;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.ChangeResults;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.KernelRun;
+import dev.pagetwin.checker.linux.run.KernelSearch;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.DeletedLines;
@@ -83,7 +83,8 @@ record CoverageStage(KernelPair pair) {
             return earlier;
         }
         BitSet missed = base.deletedLines().missed(earlier.ranOnBase());
-        boolean couldChangeVerdict = !missed.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(missed));
+        boolean couldChangeVerdict =
+                !missed.isEmpty() && !hasEnoughCoverage(earlier) && hasEnoughCoverage(earlier.plusRanOnBase(missed));
         if (!couldChangeVerdict) {
             return earlier;
         }
@@ -93,7 +94,8 @@ record CoverageStage(KernelPair pair) {
         if (baseResults.hits().isEmpty() || !session.isUndecided(results)) {
             return results;
         }
-        Session further = session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
+        Session further =
+                session.further("for deleted lines", budgets.forKnownCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
         SeriesResults patchedResults = pair.searchAgain(further, budgets.index(), results, baseResults.hits());
         List<TestResult> changes = further.summary().changes();
         session.summary().addFurther(further.summary(), "for deleted lines", changes);
@@ -105,8 +107,8 @@ record CoverageStage(KernelPair pair) {
      * that none of its bugs counts as new.
      */
     private SeriesResults searchBase(BaseKernel base, BitSet wanted, SeriesResults earlier, Budgets budgets) {
-        Session further =
-                pair.session().further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
+        Session further = pair.session()
+                .further("for deleted lines", budgets.forNewCode(Budgets.Purpose.DELETED_LINES, SEARCHES));
         Predicate<BitSet> incomplete = executed -> !hasEnoughCoverage(earlier.plusRanOnBase(executed));
         KernelSearch.Tree tree = new KernelSearch.Tree(
                 further.kernels(),
@@ -120,9 +122,11 @@ record CoverageStage(KernelPair pair) {
         List<State> hits = new ArrayList<>();
         try (Guests guests = new Guests()) {
             Runner runner = guests.runner(vm);
-            KernelRun finishedRun = further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
-            BaseFailures failures =
-                    finishedRun == null ? BaseFailures.NONE : finishedRun.judge().baseFailures();
+            KernelRun finishedRun =
+                    further.run(vm, runner, base, run -> hits.addAll(new KernelSearch(run).check(tree)));
+            BaseFailures failures = finishedRun == null
+                    ? BaseFailures.NONE
+                    : finishedRun.judge().baseFailures();
             return new SeriesResults(List.of(), new BitSet(), runner.coverage(), List.of(), hits, failures);
         }
     }

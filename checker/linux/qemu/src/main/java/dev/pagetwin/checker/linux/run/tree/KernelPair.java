@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.ChangeResults;
-import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.KernelRun;
-import dev.pagetwin.checker.linux.run.KernelSearch;
-import dev.pagetwin.checker.linux.run.OverallProgress;
-import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
@@ -16,12 +10,18 @@ import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.FeatureProbe;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.ChangeResults;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.KernelRun;
+import dev.pagetwin.checker.linux.run.KernelSearch;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence;
-import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.ComparisonEvidence.IncompleteComparison;
+import dev.pagetwin.checker.linux.verdict.Evidence;
 import dev.pagetwin.checker.linux.verdict.ExtentEvidence.OnlySkips;
 import dev.pagetwin.checker.linux.verdict.VerdictTable;
 import java.util.ArrayList;
@@ -126,7 +126,13 @@ record KernelPair(
         Predicate<BitSet> needsMoreCoverage = executed ->
                 gate.wantsMoreSearch(coverage.measure(earlier.plusRan(executed).ran()));
         KernelSearch.Tree tree = new KernelSearch.Tree(
-                session.kernels(), index, this::baseFeatures, policy(), needsMoreCoverage, seeds, coverage.changedFunctions());
+                session.kernels(),
+                index,
+                this::baseFeatures,
+                policy(),
+                needsMoreCoverage,
+                seeds,
+                coverage.changedFunctions());
         run.hits().addAll(new KernelSearch(run).check(tree));
     }
 
@@ -167,7 +173,8 @@ record KernelPair(
     List<TestResult> compareFeatures(Capabilities patchedFeatures) {
         List<TestResult> results = new ArrayList<>();
         for (Evidence difference : ComparisonEvidence.ofFeatures(baseFeatures(patchedFeatures), patchedFeatures)) {
-            if (difference instanceof ComparisonEvidence.GainedFeature gained && !probeCompletes(gained.feature(), patchedFeatures)) {
+            if (difference instanceof ComparisonEvidence.GainedFeature gained
+                    && !probeCompletes(gained.feature(), patchedFeatures)) {
                 continue;
             }
             results.add(VerdictTable.judge(difference));

@@ -1,5 +1,12 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.common.result.Output;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.TestResult;
+import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.report.KernelReport;
+import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.run.ChangeResults;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.Debugger;
@@ -10,13 +17,6 @@ import dev.pagetwin.checker.linux.run.KernelRun;
 import dev.pagetwin.checker.linux.run.KernelSearch;
 import dev.pagetwin.checker.linux.run.KernelShrink;
 import dev.pagetwin.checker.linux.run.UserTests;
-import dev.pagetwin.checker.common.result.Output;
-import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.result.TestResult;
-import dev.pagetwin.checker.linux.guest.vm.VmConfig;
-import dev.pagetwin.checker.linux.report.KernelReport;
-import dev.pagetwin.checker.linux.report.KernelSummary;
-import dev.pagetwin.checker.linux.report.Topic;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.coverage.PatchCoverage;
@@ -73,7 +73,8 @@ final class LinuxRun {
     /** Runs the user's tests, and searches for failures in the changed code. */
     KernelReport check(UserTests tests) {
         if (!hasSeries()) {
-            return runWithoutSeries(run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)), "");
+            return runWithoutSeries(
+                    run -> tests.runThenSearch(run, forUserTests(run), () -> searchWithoutSeries(run)), "");
         }
         PatchCoverage coverage = readCoverage();
         if (!isWorthSearching(coverage)) {
@@ -153,14 +154,17 @@ final class LinuxRun {
             return false;
         }
         // Unbuilt code makes the run INCONCLUSIVE in any case, unless --fail-under accepts it.
-        return !unbuilt || VerdictTable.passes(new LineCoverage(session.request().gate(), lines));
+        return !unbuilt
+                || VerdictTable.passes(new LineCoverage(session.request().gate(), lines));
     }
 
     /** The report on a series that is not worth a search. */
     private KernelReport reportWithoutBoot(PatchCoverage coverage) {
         summary.line(Topic.KERNEL, "Linux " + kernels.patched().release() + ", not booted");
         return report(
-                modelFailures, coverage.lines(new BitSet()), "no code changed; the series builds, and no search was needed");
+                modelFailures,
+                coverage.lines(new BitSet()),
+                "no code changed; the series builds, and no search was needed");
     }
 
     /** Divides the budget among the searches that this series may need. */
@@ -230,14 +234,17 @@ final class LinuxRun {
         writeLcov(CoverageReport.EMPTY);
         VmConfig vm = session.vm(kernels.patched());
         session.run(vm, guests.runner(vm), null, command);
-        return summary.report(summary.tests().stream().map(kernels::withLines).toList(), session.context(), passMessage);
+        return summary.report(
+                summary.tests().stream().map(kernels::withLines).toList(), session.context(), passMessage);
     }
 
     /** Searches a tree that has no patches, and so needs neither an index nor a coverage goal. */
     private void searchWithoutSeries(KernelRun run) {
         new KernelSearch(run)
                 .check(new KernelSearch.Tree(
-                        kernels, /* indexing= */ null, UnaryOperator.identity(),
+                        kernels,
+                        /* indexing= */ null,
+                        UnaryOperator.identity(),
                         ChangeResults.Policy.LENIENT,
                         executed -> false,
                         List.of(),

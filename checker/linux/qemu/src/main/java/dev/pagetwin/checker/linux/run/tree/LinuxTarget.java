@@ -1,5 +1,10 @@
 package dev.pagetwin.checker.linux.run.tree;
 
+import dev.pagetwin.checker.common.result.BadInput;
+import dev.pagetwin.checker.common.result.RunContext;
+import dev.pagetwin.checker.common.result.RunResult;
+import dev.pagetwin.checker.linux.guest.setup.Setup;
+import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.run.DebugRequest;
 import dev.pagetwin.checker.linux.run.ExploreRequest;
 import dev.pagetwin.checker.linux.run.KernelInputs;
@@ -7,15 +12,10 @@ import dev.pagetwin.checker.linux.run.OpenKernel;
 import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.run.WholeKernel;
-import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.common.result.RunContext;
-import dev.pagetwin.checker.common.result.RunResult;
-import dev.pagetwin.checker.linux.guest.setup.Setup;
-import dev.pagetwin.checker.linux.guest.vm.Setting;
 import dev.pagetwin.checker.linux.search.replay.KernelInput;
 import dev.pagetwin.checker.linux.series.coverage.CoverageGate;
-import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;

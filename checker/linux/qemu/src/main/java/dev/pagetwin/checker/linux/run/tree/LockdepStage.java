@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.KernelRun;
-import dev.pagetwin.checker.linux.run.OverallProgress;
-import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.common.text.Phrases;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.KernelRun;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.series.coverage.ChangedLine.Status;
 import dev.pagetwin.checker.linux.series.coverage.CoverageReport;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
@@ -129,7 +129,8 @@ final class LockdepStage {
         SeriesResults found = pair.testAgain(
                 further,
                 earlier,
-                (lockdepPair, run) -> tests.runThenSearch(run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
+                (lockdepPair, run) -> tests.runThenSearch(
+                        run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
         session.summary().addFurther(further.summary(), NAME, List.of());
         return found.withTests(found.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))

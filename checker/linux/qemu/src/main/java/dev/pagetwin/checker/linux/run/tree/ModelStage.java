@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.common.result.RunResult;
@@ -8,6 +7,7 @@ import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.OverallProgress;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;
 import java.util.ArrayList;

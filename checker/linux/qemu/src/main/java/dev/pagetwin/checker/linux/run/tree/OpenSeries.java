@@ -1,11 +1,5 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.CompiledProgram;
-import dev.pagetwin.checker.linux.run.Guests;
-import dev.pagetwin.checker.linux.run.OpenKernel;
-import dev.pagetwin.checker.linux.run.OverallProgress;
-import dev.pagetwin.checker.linux.run.Selftests;
-import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.common.result.RunContext;
@@ -15,6 +9,12 @@ import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.report.KernelReport;
 import dev.pagetwin.checker.linux.report.KernelSummary;
 import dev.pagetwin.checker.linux.report.Topic;
+import dev.pagetwin.checker.linux.run.CompiledProgram;
+import dev.pagetwin.checker.linux.run.Guests;
+import dev.pagetwin.checker.linux.run.OpenKernel;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.run.Selftests;
+import dev.pagetwin.checker.linux.run.UserTests;
 import dev.pagetwin.checker.linux.series.kbuild.KernelBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.program.ProgramBuilder;
 import dev.pagetwin.checker.linux.series.kbuild.program.UserProgram;
@@ -88,8 +88,10 @@ final class OpenSeries implements OpenKernel {
         try {
             Series series = readSeries();
             describeSeries(series, summary);
-            List<TestResult> modelFailures = new ModelStage(target.model(), summary).run(request.tree(), series, context);
-            return checkKernels(series, userTests, modelFailures, context, summary).written(givenContext, request.verbose());
+            List<TestResult> modelFailures =
+                    new ModelStage(target.model(), summary).run(request.tree(), series, context);
+            return checkKernels(series, userTests, modelFailures, context, summary)
+                    .written(givenContext, request.verbose());
         } catch (SetupException e) {
             throw asCommandError(e, context);
         } finally {
@@ -99,8 +101,13 @@ final class OpenSeries implements OpenKernel {
 
     /** Builds and checks the kernels, unless the model has found a failure and {@code --fail-fast} is given. */
     private KernelReport checkKernels(
-            Series series, UserTests userTests, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
-        List<TestResult> failures = modelFailures.stream().filter(context::fails).toList();
+            Series series,
+            UserTests userTests,
+            List<TestResult> modelFailures,
+            RunContext context,
+            KernelSummary summary) {
+        List<TestResult> failures =
+                modelFailures.stream().filter(context::fails).toList();
         if (!failures.isEmpty() && target.request().failFast()) {
             summary.line(Topic.KERNEL, "not built, because of --fail-fast");
             return summary.report(modelFailures, context, "");

@@ -1,15 +1,15 @@
 package dev.pagetwin.checker.linux.run.tree;
 
-import dev.pagetwin.checker.linux.run.KernelRun;
-import dev.pagetwin.checker.linux.run.KernelTarget;
-import dev.pagetwin.checker.linux.run.OverallProgress;
-import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.RunContext;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
 import dev.pagetwin.checker.linux.oracle.Runner;
 import dev.pagetwin.checker.linux.oracle.StockBaselines;
 import dev.pagetwin.checker.linux.report.KernelSummary;
+import dev.pagetwin.checker.linux.run.KernelRun;
+import dev.pagetwin.checker.linux.run.KernelTarget;
+import dev.pagetwin.checker.linux.run.OverallProgress;
+import dev.pagetwin.checker.linux.run.SearchSettings;
 import dev.pagetwin.checker.linux.series.kbuild.Build;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.nio.file.Path;

@@ -38,7 +38,8 @@ public final class ClusterEngine implements Engine {
      * Workers in this process use {@code cache}; the others have their own. {@code maxParallelTasks} tasks run at a
      * time.
      */
-    public ClusterEngine(Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
+    public ClusterEngine(
+            Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
         HashMap<String, Cluster.Job<byte[]>> files = new HashMap<>();
         for (VmConfig vm : campaign.vms()) {
             for (Path file : List.of(vm.image(), vm.initramfs())) {

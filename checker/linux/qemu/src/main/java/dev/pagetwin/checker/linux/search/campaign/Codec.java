@@ -45,7 +45,8 @@ final class Codec {
             .registerTypeAdapter(State.class, asText(State::toString, State::parse))
             .registerTypeAdapter(Move.class, asText(Move::toString, Move::parse))
             .registerTypeHierarchyAdapter(
-                    KernelInput.class, asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::parseInput))
+                    KernelInput.class,
+                    asText((KernelInput input) -> input.name() + '\0' + input.text(), Codec::parseInput))
             .registerTypeAdapter(Job.class, new JobAdapter()));
 
     /** Jobs of any strategies. */

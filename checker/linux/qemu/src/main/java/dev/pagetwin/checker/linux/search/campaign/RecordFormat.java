@@ -82,7 +82,9 @@ final class RecordFormat {
         if (start < 0) {
             throw otherFormat();
         }
-        String json = text.endsWith(AFTER_CONTENT) ? text.substring(start + BEFORE_CONTENT.length(), text.length() - AFTER_CONTENT.length()) : "";
+        String json = text.endsWith(AFTER_CONTENT)
+                ? text.substring(start + BEFORE_CONTENT.length(), text.length() - AFTER_CONTENT.length())
+                : "";
         if (!text.equals(wrap(json))) {
             throw new FormatException("the checkpoint is damaged: its checksum is wrong");
         }

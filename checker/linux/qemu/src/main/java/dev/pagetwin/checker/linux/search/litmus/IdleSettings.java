@@ -35,6 +35,7 @@ import java.util.stream.IntStream;
 public final class IdleSettings {
     /** The calls that show that a test means to swap. */
     private static final Set<CallType> PAGING_OUT = EnumSet.of(CallType.PAGEOUT, CallType.PROCESS_MADVISE);
+
     private static final Set<CallType> FILLING_THE_FILE = EnumSet.of(CallType.FALLOCATE, CallType.FILE_WRITE);
     /** The settings whose effect only the kernel's event counters can show. */
     private static final List<Arg> JUDGED_BY_COUNTERS =
@@ -151,7 +152,8 @@ public final class IdleSettings {
     /** Checks the settings that have an effect only with certain calls or other settings. */
     private void checkCalls() {
         for (Arg setting : List.of(Arg.FILE, Arg.ORIGIN, Arg.SEALED)) {
-            requireEffect(setting, () -> program.calls().stream().anyMatch(IdleSettings::usesFile), "no call uses the file");
+            requireEffect(
+                    setting, () -> program.calls().stream().anyMatch(IdleSettings::usesFile), "no call uses the file");
         }
         for (Arg setting : List.of(Arg.HANDLER, Arg.TRACKING)) {
             requireEffect(setting, () -> hasCallOf(Set.of(CallType.UFFD_REGISTER)), "no call is uffd.register");
@@ -188,7 +190,8 @@ public final class IdleSettings {
         if (setup.is(Arg.READAHEAD, "cluster")) {
             requireEffect(Arg.READAHEAD, () -> events.inVmstat("swap_ra"), "no page was read ahead");
         } else {
-            requireEffect(Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
+            requireEffect(
+                    Arg.READAHEAD, () -> events.inVmstat("pswpin", "zswpin", "swpin_zero"), "no page was swapped in");
         }
     }
 
@@ -217,8 +220,7 @@ public final class IdleSettings {
         }
         requireEffect(
                 Arg.ORDER,
-                () -> wasAllocated.test(order)
-                        || (setup.has(Arg.SMALLER) && smallerWasAllocated.getAsBoolean()),
+                () -> wasAllocated.test(order) || (setup.has(Arg.SMALLER) && smallerWasAllocated.getAsBoolean()),
                 "no anonymous or shmem folio had that order");
         requireEffect(Arg.SMALLER, smallerWasAllocated, "no large folio had a smaller order");
     }

@@ -199,7 +199,8 @@ final class LitmusSource implements Source {
     /** Plans one program of a case: a single run or, with {@code delay=*}, the profiling of each variant. */
     private void addProgram(Litmus.Case testCase, Program program) {
         boolean sweepsDelay = testCase.preempted() != Program.NO_CALL;
-        List<Variant> variants = sweepsDelay ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
+        List<Variant> variants =
+                sweepsDelay ? variants(program, testCase.preempted()) : List.of(Variant.asWritten(program));
         boolean unchecked =
                 variants.stream().anyMatch(variant -> variant.program().uses(Arg.UNCHECKED));
         noteLimits(program, unchecked);
@@ -256,7 +257,8 @@ final class LitmusSource implements Source {
             for (int preemptedCall = 0; preemptedCall <= racingCalls; preemptedCall++) {
                 Variant variant = RaceVariants.of(program, first, preemptedCall, cpus, kernel);
                 if (variant == null) {
-                    String call = program.calls().get(first + preemptedCall).type().text();
+                    String call =
+                            program.calls().get(first + preemptedCall).type().text();
                     notes.add("left out: preempting " + call + ", which the executor cannot do in this race");
                 } else {
                     variants.add(variant);

@@ -217,7 +217,8 @@ final class PageProbes {
             if (state == null) {
                 continue;
             }
-            AbstractPage found = GuestPages.find(state, page.state(), page.descriptor(), runner.vm().pageSize());
+            AbstractPage found = GuestPages.find(
+                    state, page.state(), page.descriptor(), runner.vm().pageSize());
             if (found != null && isSameAgain(pages.get(i), page)) {
                 Map<String, String> pageFacts = factsOf(pages.get(i));
                 pageFacts.put(Answer.SWAP_COUNT, Integer.toString(found.swapCount()));

@@ -2,7 +2,6 @@ package dev.pagetwin.checker.linux.search.litmus;
 
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.search.state.Race;
-import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.Variant;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
@@ -59,7 +58,8 @@ final class RaceVariants {
     private static Call drain(Program program, int mm, Capabilities kernel) {
         int last = program.setup().get(Arg.PAGES) - 1;
         Call migrate = Call.of(CallType.MIGRATE).with(Arg.VA, last);
-        boolean lastPageIsUnused = !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
+        boolean lastPageIsUnused =
+                !program.uses(Arg.WIDE) && program.calls().stream().allMatch(call -> call.pagesNeeded() <= last);
         if (lastPageIsUnused && kernel.lacks(program.setup(), migrate) == null) {
             return migrate.with(Arg.MM, mm);
         }

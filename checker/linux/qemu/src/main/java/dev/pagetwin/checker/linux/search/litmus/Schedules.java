@@ -46,7 +46,8 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
             countRun(worker, outcome.trace());
             Program answeringProgram = programs.get(i);
             if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(answeringProgram)) {
-                answeringProgram = new Program(answeringProgram.setup().with(Arg.SETTLED, true), answeringProgram.calls());
+                answeringProgram =
+                        new Program(answeringProgram.setup().with(Arg.SETTLED, true), answeringProgram.calls());
                 outcome = worker.runWhole(answeringProgram);
                 worker.report(List.of(), outcome, null);
             }
@@ -98,11 +99,13 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         }
         Measurement measurement = new Measurement(worker, program, trace);
         Answer answer = facts.outcomeOf(
-                KernelAnswer.of(program, trace, variant.numbers(), number -> factsOfPages(worker, program, trace, number)),
+                KernelAnswer.of(
+                        program, trace, variant.numbers(), number -> factsOfPages(worker, program, trace, number)),
                 (measure, fact) -> measurement.value(
                         measure, fact.name(), variant.numbers().get(fact.call())));
         boolean reachedNewCode = trace.addCoverageTo(executed);
-        int sameAnswerIndex = answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
+        int sameAnswerIndex =
+                answers.stream().map(JobResult.Answered::answer).toList().indexOf(answer);
         if (reachedNewCode || sameAnswerIndex < 0) {
             answers.add(new JobResult.Answered(program, answer, 1, codeOfCalls(trace)));
         } else {

@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.search.litmus;
 
-import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.common.result.Output;
 import dev.pagetwin.checker.common.result.Progress;
 import dev.pagetwin.checker.common.stop.Stop;
@@ -21,6 +20,7 @@ import dev.pagetwin.checker.litmus.Fact;
 import dev.pagetwin.checker.litmus.Litmus;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
+import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.spec.monitor.Exemption;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -105,6 +105,7 @@ public final class Sweep implements Column {
     private final Runner runner;
     /** The kernel's major and minor version, such as 6.12. */
     private final String release;
+
     private final Engine engine;
     private final Listener listener;
     private final LitmusResults results = new LitmusResults();
@@ -113,6 +114,7 @@ public final class Sweep implements Column {
     private final LitmusSource source;
     /** The cases whose differences from the base, the kernel without the patch, are only noise. */
     private final Set<Litmus.Case> noisyCases = new HashSet<>();
+
     private List<Litmus.Case> cases = List.of();
 
     /** How far the delays of the races were swept, for the report. */
@@ -168,7 +170,8 @@ public final class Sweep implements Column {
             long likelyWithinBudget = race.likelyDelays(exhaustive).count();
             long likelyInAll = race.points().likelyDelays().count();
             delaysLeftOut += likelyInAll - likelyWithinBudget;
-            progress.planned += likelyWithinBudget + race.otherDelays(exhaustive).count();
+            progress.planned +=
+                    likelyWithinBudget + race.otherDelays(exhaustive).count();
             source.addSchedules(race, race.likelyDelays(exhaustive));
         }
         if (runJobs()) {

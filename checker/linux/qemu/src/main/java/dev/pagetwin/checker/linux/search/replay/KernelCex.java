@@ -45,6 +45,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record KernelCex(String kernel, int pageSize, String replay, Finding finding) {
     /** The first line of the file. */
     private static final String MAGIC = "cex syscalls 1";
+
     private static final String SEPARATOR = "---";
     private static final List<String> PAGE_SIZES = List.of("4096", "16384", "65536");
 
@@ -153,8 +154,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /** Returns the value of the field {@code value}, in the format of {@link #MISMATCH}. */
     private static String printMismatch(Violation.Mismatch mismatch) {
         String allowed = mismatch.allowed().stream().map(String::valueOf).collect(Collectors.joining(","));
-        return Output.lower(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule()
-                + " found=" + mismatch.found() + " allowed=" + allowed;
+        return Output.lower(mismatch.kind()) + " page=" + mismatch.page() + " granule=" + mismatch.granule() + " found="
+                + mismatch.found() + " allowed=" + allowed;
     }
 
     /**
@@ -303,7 +304,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             // The detail may end in a section with the stacks of racing calls.
             int heading = detailLines.indexOf(Failure.RACE_SECTION);
             String detail = String.join("\n", heading < 0 ? detailLines : detailLines.subList(0, heading));
-            List<String> raceStacks = heading < 0 ? List.of() : List.copyOf(detailLines.subList(heading + 1, detailLines.size()));
+            List<String> raceStacks =
+                    heading < 0 ? List.of() : List.copyOf(detailLines.subList(heading + 1, detailLines.size()));
             return new Failure(
                     parsedTitle.kind(),
                     parsedTitle.subject(),

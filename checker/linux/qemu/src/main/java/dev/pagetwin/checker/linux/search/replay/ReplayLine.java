@@ -49,7 +49,8 @@ final class ReplayLine {
         Deque<String> words = new ArrayDeque<>();
         Matcher start = RECORDED_START.matcher(recorded);
         if (start.lookingAt()) {
-            SHELL_WORD.matcher(recorded.substring(start.end()))
+            SHELL_WORD
+                    .matcher(recorded.substring(start.end()))
                     .results()
                     .map(MatchResult::group)
                     .forEach(words::add);

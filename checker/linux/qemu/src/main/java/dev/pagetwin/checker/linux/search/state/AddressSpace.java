@@ -3,7 +3,6 @@ package dev.pagetwin.checker.linux.search.state;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.guest.calls.CallRow;
 import dev.pagetwin.checker.linux.guest.calls.CallTable;
-import dev.pagetwin.checker.linux.guest.calls.CallTable.Part;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
 import dev.pagetwin.checker.linux.guest.calls.Feature;
 import dev.pagetwin.checker.linux.guest.observe.PageState;
@@ -11,7 +10,6 @@ import dev.pagetwin.checker.litmus.AnyCalls;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.Errors;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Range;
@@ -22,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
@@ -119,7 +116,8 @@ public final class AddressSpace {
             Call uncheckedSetup = memory.setup().with(Arg.UNCHECKED, true);
             return replaying(uncheckedSetup, program(furtherCalls).calls());
         }
-        AddressSpace next = new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
+        AddressSpace next =
+                new AddressSpace(kernel, mapping, program(furtherCalls).calls(), after);
         return next.processes().isEmpty() ? null : next;
     }
 

@@ -124,8 +124,8 @@ final class CoveringArray {
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
         // The default value is the first, so it wins a tie unless the values are shuffled.
         boolean breaksTiesAtRandom = !dimension.rare() && dice.oneIn(3);
-        List<Value> candidates = breaksTiesAtRandom ? dice.shuffled(dimension.values())
-                : new ArrayList<>(dimension.values());
+        List<Value> candidates =
+                breaksTiesAtRandom ? dice.shuffled(dimension.values()) : new ArrayList<>(dimension.values());
         // For each candidate, by its id: how many new combinations it would cover.
         int[] gains = new int[VALUE_COUNT];
         for (Value value : candidates) {

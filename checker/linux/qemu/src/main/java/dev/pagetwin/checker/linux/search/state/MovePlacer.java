@@ -41,7 +41,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         int offset = fileOffset(move, range, folio, memory.vma(call.mm(), range.va()));
         int to = destination(move, range, folio);
         boolean isAnonymousMmap = call.type() == CallType.MMAP && !Mapping.mapsFile(call);
-        int swapDevice = call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
+        int swapDevice =
+                call.has(Arg.SWAP) ? call.get(Arg.SWAP) : memory.setup().get(Arg.SWAP);
         // Migrations alternate between the two NUMA nodes, so that each one moves the pages.
         long migrations = earlierCalls.stream()
                 .filter(earlier -> earlier.type() == CallType.MIGRATE)

@@ -58,7 +58,8 @@ final class DistantStates extends VisitSource {
         if (endsAtPatch && corpus.plainCallRanPatch()) {
             return List.of();
         }
-        boolean undirected = !corpus.kernels().hasChangedCode() || corpus.entries().isEmpty();
+        boolean undirected =
+                !corpus.kernels().hasChangedCode() || corpus.entries().isEmpty();
         if (undirected || dice.oneIn(corpus.maxUsefulDistance() == Distance.FAR ? 2 : 10)) {
             return List.of(anyCallsIn(new State(nextStart())));
         }

@@ -176,7 +176,9 @@ public final class FaultInjection implements Source {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
             Dice dice = new Dice(seed);
-            for (int i = 0; profile != null && i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB); i++) {
+            for (int i = 0;
+                    profile != null && i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB);
+                    i++) {
                 Outcome outcome = visit.make(move.with(Arg.DELAY, profile.draw(dice)), checks);
                 if (outcome != null) {
                     worker.count(Counter.INJECTED, 1);
@@ -196,7 +198,8 @@ public final class FaultInjection implements Source {
         }
         int lastFailed = sweep.move.call().get(Arg.FAIL_NTH) + injectedNow;
         if (injectedNow > 0 && lastFailed < MAX_FAILURES_IF_CONTINUED && mayContinue(sweep)) {
-            continuations.add(new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
+            continuations.add(
+                    new Sweep(sweep.from, sweep.move.with(Arg.FAIL_NTH, lastFailed), sweep.seed, sweep.checks));
         } else {
             cappedSweeps++;
         }
@@ -207,7 +210,8 @@ public final class FaultInjection implements Source {
      * for each type of call.
      */
     private boolean mayContinue(Sweep sweep) {
-        boolean allChangedCodeRan = corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
+        boolean allChangedCodeRan =
+                corpus.kernels().patch().changed().missingIn(corpus.total().coverage()) == 0;
         if (allChangedCodeRan) {
             return false;
         }
@@ -227,6 +231,7 @@ public final class FaultInjection implements Source {
     @Override
     public Map<String, Long> leftOut() {
         return Map.of(
-                "calls with further failures to inject", cappedSweeps + continuations.size() + calls.waiting() + seeds.size());
+                "calls with further failures to inject",
+                cappedSweeps + continuations.size() + calls.waiting() + seeds.size());
     }
 }

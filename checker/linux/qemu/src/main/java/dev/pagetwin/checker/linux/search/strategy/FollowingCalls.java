@@ -45,7 +45,8 @@ final class FollowingCalls extends VisitSource {
 
     /** Returns other moves with the same type of call. */
     private List<Move> similarMoves(Transition transition) {
-        List<Move> offered = planner.shuffleAndThinOut(planner.alphabet(transition.from()).all());
+        List<Move> offered =
+                planner.shuffleAndThinOut(planner.alphabet(transition.from()).all());
         if (!transition.idle()) {
             return offered.stream()
                     .filter(move -> move.type() == transition.move().type())

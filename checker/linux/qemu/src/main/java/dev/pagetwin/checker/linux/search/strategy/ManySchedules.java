@@ -108,7 +108,8 @@ final class ManySchedules implements Source {
             }
             if (dice.oneIn(6)) {
                 // ABA: the page changes, and returns to the state in which the first call found it.
-                return Race.of(space, cpus, List.of(testedCall, partnerCall, previousCall.with(Arg.MM, partnerCall.mm())));
+                return Race.of(
+                        space, cpus, List.of(testedCall, partnerCall, previousCall.with(Arg.MM, partnerCall.mm())));
             }
             return Race.of(space, cpus, List.of(testedCall, partnerCall));
         }

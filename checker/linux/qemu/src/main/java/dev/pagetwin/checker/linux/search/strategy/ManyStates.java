@@ -190,7 +190,8 @@ final class ManyStates implements Source {
                 }
                 Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
                 boolean partnerGoesFirst = dice.oneIn(3);
-                List<Call> calls = partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
+                List<Call> calls =
+                        partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);
                 Race race = Race.of(space, cpus, calls);
                 if (race != null && !runner.runRandomSchedule(race)) {
                     return;

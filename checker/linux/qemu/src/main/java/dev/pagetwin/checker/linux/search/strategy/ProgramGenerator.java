@@ -198,7 +198,8 @@ final class ProgramGenerator {
             return;
         }
         addCallToEmpty(range, call, mode);
-        boolean registered = add(callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
+        boolean registered =
+                add(callGenerator().on(CallType.UFFD_REGISTER, range).with(Arg.MODE, mode));
         add(call);
         if (registered && !mode.equals("wp") && !dice.oneIn(3)) {
             add(on(CallType.UFFD_UNREGISTER, range));
@@ -210,7 +211,8 @@ final class ProgramGenerator {
         boolean anonymous = memory.vma(range.mm(), range.va()).anonymous();
         if (userfaultCall.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
             // The destination becomes a new anonymous VMA, which has PROT_MTE if the source has.
-            boolean sourceTagged = memory.vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
+            boolean sourceTagged =
+                    memory.vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
             add(on(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
         } else if (!dice.oneIn(4)) {
             // MADV_REMOVE also drops the page cache, where the pages must stay for a minor fault.

@@ -93,6 +93,7 @@ final class RacePlanner {
     private final Map<Integer, Integer> leakChecksLeftByContext = new HashMap<>();
     /** How many entries of the corpus {@link #readNewEntries} has seen. */
     private int entriesRead;
+
     private int finishedJobs;
 
     RacePlanner(Corpus corpus, Dice dice) {

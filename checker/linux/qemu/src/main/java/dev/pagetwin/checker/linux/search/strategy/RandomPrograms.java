@@ -26,8 +26,8 @@ import dev.pagetwin.checker.linux.search.state.State;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.compat.Compatibility;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -63,6 +63,7 @@ public final class RandomPrograms implements Source {
     private final CorpusQueue transitions;
     /** The instructions that transitions or queued calls have run. Any other instruction is new. */
     private final BitSet knownCode = new BitSet();
+
     private final Set<CallType> typesThatRanPatch = EnumSet.noneOf(CallType.class);
 
     /** The calls that wait to be repeated as transitions, each as the state after it. */
@@ -153,8 +154,8 @@ public final class RandomPrograms implements Source {
                             ? start.setup()
                             : Race.onCpus(start.setup(), cpus).with(Arg.SLOW_IO, false);
                     starts.add(new Start(state, start.calls().size()));
-                    programs.add(
-                            ProgramGenerator.after(new Program(setup, start.calls()), CALLS_PER_PROGRAM, favoured, kernel, dice));
+                    programs.add(ProgramGenerator.after(
+                            new Program(setup, start.calls()), CALLS_PER_PROGRAM, favoured, kernel, dice));
                 }
             }
             List<Outcome> outcomes = LeakCheck.test(worker, programs);

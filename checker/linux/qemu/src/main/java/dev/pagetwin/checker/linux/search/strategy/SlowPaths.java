@@ -225,7 +225,8 @@ public final class SlowPaths implements Source {
 
     /** Returns the program of a state, with its folio replaced by one gigantic page. Null if that is impossible. */
     private @Nullable Program withGiganticPage(State state) {
-        StartState singlePage = corpus.validStartStates().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
+        StartState singlePage =
+                corpus.validStartStates().vary(state.start(), List.of(Dimension.value("folio=hugetlb-pmd")));
         if (singlePage == null) {
             return null;
         }
@@ -287,8 +288,9 @@ public final class SlowPaths implements Source {
         public void run(Worker worker) {
             for (int i = 0; i < programs.size() && !worker.requested(); i++) {
                 Program program = programs.get(i);
-                List<Outcome> outcomes =
-                        checksLeaks ? LeakCheck.test(worker, List.of(program)) : List.of(runWithoutLeakCheck(worker, program));
+                List<Outcome> outcomes = checksLeaks
+                        ? LeakCheck.test(worker, List.of(program))
+                        : List.of(runWithoutLeakCheck(worker, program));
                 outcomes.forEach(outcome -> compareAndCount(worker, outcome));
             }
         }
@@ -307,7 +309,10 @@ public final class SlowPaths implements Source {
             worker.count(Counter.SLOW_PROGRAMS, 1);
             worker.count(CounterGroup.PROMISE, Feature.HIBERNATION.text(), resumed ? 1 : 0);
             if (hibernates) {
-                worker.count(CounterGroup.BROKEN_PROMISE, Feature.HIBERNATION.text(), ours.failures().size());
+                worker.count(
+                        CounterGroup.BROKEN_PROMISE,
+                        Feature.HIBERNATION.text(),
+                        ours.failures().size());
             }
         }
 
@@ -315,7 +320,9 @@ public final class SlowPaths implements Source {
         private static boolean hasResumed(Outcome outcome) {
             int callNumber = outcome.program().calls().indexOf(HIBERNATE) + 1;
             Trace.Completion hibernation = outcome.trace().completion(callNumber);
-            return outcome.failure() == null && hibernation != null && hibernation.seen().result() == 0;
+            return outcome.failure() == null
+                    && hibernation != null
+                    && hibernation.seen().result() == 0;
         }
 
         private static Outcome runWithoutLeakCheck(Worker worker, Program program) {

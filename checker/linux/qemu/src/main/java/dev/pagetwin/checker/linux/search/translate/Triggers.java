@@ -123,14 +123,12 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
         Va alignedStart = Va.of(va.index() >> order << order);
         // The data is not zero, since a split would replace pages of zeros with the zero page.
-        script.add(script.on(CallType.STORE, mm, alignedStart, 1 << order)
-                .with(Arg.DATA, Arg.DATA.max()));
+        script.add(script.on(CallType.STORE, mm, alignedStart, 1 << order).with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
         boolean modelHasContptes = action.before().bounds().cont() > 1;
-        if (modelHasContptes && realOrder >= kernel.contOrder()
-                && action.first() instanceof Large.Fault) {
+        if (modelHasContptes && realOrder >= kernel.contOrder() && action.first() instanceof Large.Fault) {
             script.expect(action, StepEffect.Kind.CONTPTE);
         }
         script.add(script.global(CallType.THP));

@@ -22,6 +22,7 @@ final class BuildFileHunks {
     private static final Pattern RUST_OR_DEVICE_TREE = Pattern.compile(".*\\.(rs|dts[io]?)");
     /** A word of a Makefile such as {@code rmap.o} or {@code damon/}. */
     private static final Pattern OBJECT_OR_DIRECTORY = Pattern.compile("[\\w/-]+(\\.o\\b|/(?=\\s|$))");
+
     private static final String TAB = " ".repeat(8);
     /** An indentation that no line has, used while no help text is being read. */
     private static final int NOT_IN_HELP = Integer.MAX_VALUE;

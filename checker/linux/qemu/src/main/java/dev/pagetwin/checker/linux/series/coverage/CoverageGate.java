@@ -36,7 +36,8 @@ public record CoverageGate(int failUnder) {
      */
     public boolean wantsMoreSearch(CoverageReport report) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
-        List<HunkCoverage> unguardedHunks = report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
+        List<HunkCoverage> unguardedHunks =
+                report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
         CoverageReport rest = report.with(unguardedHunks, List.of());
         return shortfall(rest) != null && !rest.gaps().isEmpty();
     }

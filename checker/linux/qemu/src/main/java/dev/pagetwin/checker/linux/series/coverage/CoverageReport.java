@@ -99,7 +99,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
      */
     public List<String> places(Status status) {
         List<String> places = new ArrayList<>();
-        Collection<List<ChangedLine>> linesByReason = group(line -> line.status() == status, line -> line.reason().text());
+        Collection<List<ChangedLine>> linesByReason =
+                group(line -> line.status() == status, line -> line.reason().text());
         for (List<ChangedLine> lines : linesByReason) {
             String reason = status == Status.FOLDED
                     ? status.text()

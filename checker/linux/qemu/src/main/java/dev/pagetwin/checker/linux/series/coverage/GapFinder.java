@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class GapFinder {
     /** The order of gaps in the report. */
-    private static final Comparator<Gap> MOST_USEFUL_FIRST = Comparator.comparingInt(GapFinder::knobRank).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
+    private static final Comparator<Gap> MOST_USEFUL_FIRST =
+            Comparator.comparingInt(GapFinder::knobRank).thenComparingInt(gap -> gap.wholeFunction() ? 0 : 1);
 
     /** What the lines of one gap have in common. */
     private record GapKey(

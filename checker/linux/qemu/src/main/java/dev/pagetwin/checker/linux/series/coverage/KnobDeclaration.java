@@ -32,6 +32,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
             Pattern.compile("module_param(_named|_cb|_call|_string|_array)?(_unsafe)?");
     /** The calls that create a proc file, and the macros of the table of {@code /proc/PID}. */
     private static final Pattern PROC = Pattern.compile("proc_create\\w*|REG|ONE");
+
     private static final Set<String> BOOT_PARAMETERS = Set.of("__setup", "early_param", "core_param");
     /** A word that makes a file read-only: a macro such as {@code __ATTR_RO}, or a mode such as 0444. */
     private static final Pattern READ_ONLY = Pattern.compile("\\w+_RO|0[04]{3}|S_IRUGO");

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
 final class Knobs {
 
     /** The usual names of handlers that set a knob. */
-    private static final Pattern WRITER_NAME = Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
+    private static final Pattern WRITER_NAME =
+            Pattern.compile("(store|write|set)_.*|.*_(store|write|set|handler|setup)");
     /** The usual names of handlers that do not set it. */
     private static final Pattern READER_NAME = Pattern.compile("(.*_)?(show|read|get|open|release)(_.*)?");
 
@@ -155,13 +156,15 @@ final class Knobs {
 
     /** Whether a handler may set its knob. One whose name follows no convention is assumed to. */
     private static boolean mayWrite(String handler) {
-        return WRITER_NAME.matcher(handler).matches() || !READER_NAME.matcher(handler).matches();
+        return WRITER_NAME.matcher(handler).matches()
+                || !READER_NAME.matcher(handler).matches();
     }
 
     /** Returns the names through which code can test a knob, in the three steps of the class comment. */
     private Set<String> findState(KnobDeclaration declaration, List<SourceFunction> writers) {
         // Step 1: the names in the declaration, whose first word is the macro or function itself.
-        List<String> arguments = declaration.words().subList(1, declaration.words().size());
+        List<String> arguments =
+                declaration.words().subList(1, declaration.words().size());
         Set<String> state = new HashSet<>(Unit.names(arguments));
         // Step 2: the names that the handlers store to. A handler may leave the store to a new function that it calls.
         List<SourceFunction> storingFunctions = new ArrayList<>(writers);

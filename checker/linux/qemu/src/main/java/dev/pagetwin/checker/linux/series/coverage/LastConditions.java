@@ -1,6 +1,5 @@
 package dev.pagetwin.checker.linux.series.coverage;
 
-import java.util.stream.Stream;
 import dev.pagetwin.checker.linux.common.csyntax.Lexer;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFile;
 import dev.pagetwin.checker.linux.common.csyntax.SourceFunction;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Explains why a line never ran, by finding the last condition that did run on the way to it. The report shows that
@@ -99,7 +99,9 @@ final class LastConditions {
      */
     private boolean mayHaveRun(SourceFunction function, Unit unit) {
         Set<Integer> instructions = table.instructions(function.path(), unit.first(), unit.last());
-        return instructions.isEmpty() ? entered(function) : instructions.stream().anyMatch(executed::get);
+        return instructions.isEmpty()
+                ? entered(function)
+                : instructions.stream().anyMatch(executed::get);
     }
 
     /**

@@ -35,10 +35,12 @@ public final class PatchCoverage {
     /** The paths of documentation, user-space tools and hidden files. */
     private static final Pattern NOT_KERNEL = Pattern.compile(
             "(Documentation|LICENSES|tools)/.*|.*\\.(rst|txt|md)|(.*/)?(MAINTAINERS|CREDITS|COPYING|README|\\.[^/]*)");
+
     private static final Pattern OTHER_ARCHITECTURE = Pattern.compile("arch/(?!arm64/).*/.*");
 
     /** Every hunk of the series, in order. */
     private final List<HunkProbes> hunks = new ArrayList<>();
+
     private final PatchedTree tree;
     private final LineTable table;
     private final Probes probes;

@@ -82,7 +82,8 @@ final class Probes {
         if (own.built() || unit.is(Kind.DECLARATION)) {
             return own;
         }
-        boolean inEmptyFunction = !function.isEmpty() && function.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
+        boolean inEmptyFunction = !function.isEmpty()
+                && function.stream().allMatch(part -> part.is(Kind.SIGNATURE, Kind.OPEN, Kind.CLOSE));
         if (inEmptyFunction) {
             return Probe.NO_CODE;
         }
@@ -201,8 +202,10 @@ final class Probes {
      */
     private boolean isRemovedCondition(SourceFile file, int index, Probe probe, int line) {
         int lineAfterCondition = file.units().get(index).last() + 1;
-        int endOfFunction = file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
-        return table.instructions(file.path(), lineAfterCondition, endOfFunction).containsAll(probe.instructions());
+        int endOfFunction =
+                file.function(index).stream().mapToInt(Unit::last).max().orElse(line);
+        return table.instructions(file.path(), lineAfterCondition, endOfFunction)
+                .containsAll(probe.instructions());
     }
 
     /** Returns the probe for code that was deleted just before a line: the remaining code next to that place. */
@@ -378,7 +381,8 @@ final class Probes {
         if (position < 0 || unit.name().equals(name)) {
             return false;
         }
-        boolean isFieldOrIncludeGuard = position > 0 && unit.words().get(position - 1).matches("\\.|->|ifndef");
+        boolean isFieldOrIncludeGuard =
+                position > 0 && unit.words().get(position - 1).matches("\\.|->|ifndef");
         return !isFieldOrIncludeGuard;
     }
 

@@ -48,7 +48,8 @@ final class Reachability {
     private final Map<Set<Integer>, Optional<Reason>> byInstructions = new HashMap<>();
 
     /** Prepares searches for a run in which the instructions {@code executed} ran. */
-    Reachability(PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
+    Reachability(
+            PatchedTree tree, LineTable table, Probes probes, BitSet executed, Predicate<KnobDeclaration> isUsedByRun) {
         this.tree = tree;
         this.table = table;
         this.probes = probes;
@@ -98,7 +99,8 @@ final class Reachability {
         boolean reaches(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
-                    ? reachesByName(function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
+                    ? reachesByName(
+                            function.name(), tree.file(function.path()), function.local(), /* referenced= */ false)
                     : reaches(code);
         }
 

@@ -155,7 +155,8 @@ final class SourceHunks {
             Probe probe = fileIsBuilt ? probes.line(after, line) : Probe.FILE;
             boolean inDefinition = units.size() == 1 && units.get(0).is(Unit.Kind.DEFINITION);
             if (inDefinition) {
-                Definition definition = new Definition(units.get(0).first(), probe.missing().kind());
+                Definition definition =
+                        new Definition(units.get(0).first(), probe.missing().kind());
                 boolean alreadyCounted = !definitions.add(definition);
                 if (alreadyCounted) {
                     continue;

@@ -163,7 +163,8 @@ public final class Stacks {
         }
         Map<Integer, List<SourceLine>> lines = new HashMap<>();
         for (Map.Entry<Long, List<Source>> branch : sourceChains(branches).entrySet()) {
-            List<SourceLine> chain = branch.getValue().stream().map(Source::line).toList();
+            List<SourceLine> chain =
+                    branch.getValue().stream().map(Source::line).toList();
             lines.put(Trace.instruction(branch.getKey()), chain);
         }
         return lines;
@@ -220,7 +221,9 @@ public final class Stacks {
                 .toList();
         Map<Integer, String> files = new HashMap<>();
         for (Map.Entry<Long, List<Source>> function : sourceChains(addresses).entrySet()) {
-            files.put(Trace.instruction(function.getKey()), outermost(function.getValue()).path());
+            files.put(
+                    Trace.instruction(function.getKey()),
+                    outermost(function.getValue()).path());
         }
         return files;
     }

@@ -26,6 +26,7 @@ final class BuildProgress {
 
     /** A longer time is shown in minutes. */
     private static final int MAX_SECONDS_SHOWN = 99;
+
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /** The number of commands that a build runs in parallel. */

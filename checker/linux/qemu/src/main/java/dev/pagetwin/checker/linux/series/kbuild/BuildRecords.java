@@ -40,7 +40,8 @@ record BuildRecords(Workspace workspace) {
                         .objects()
                         .relativize(KbuildTarget.owning(file).file())
                         .toString();
-                boolean isLinked = linked.contains(target) || LINKED_APART.matcher(target).find();
+                boolean isLinked =
+                        linked.contains(target) || LINKED_APART.matcher(target).find();
                 // Other targets than objects are generated files, whose sources always count.
                 if (isLinked || !target.endsWith(".o")) {
                     targets.add(target);

@@ -2,27 +2,20 @@ package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
-import dev.pagetwin.checker.common.host.Resource;
-import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.stop.Unsupported;
-import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
-import dev.pagetwin.checker.linux.guest.vm.Layout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Runs one command of a kernel build for {@link Make}, with its output in the workspace's log. The command may run code
@@ -52,8 +45,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
     }
 
     /** Runs a program that writes to the objects. The watcher gets its output so far, about once a second. */
-    MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher)
-            throws IOException {
+    MakeOutput run(List<String> environment, List<String> program, Consumer<MakeOutput> watcher) throws IOException {
         installWrappers();
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
@@ -92,7 +84,8 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
                 .start();
         // A thread copies the output to the log. If the build had the log's descriptor, it could change the file's
         // mode.
-        CompletableFuture<Long> logged = CompletableFuture.supplyAsync(() -> copyOutput(process, log), BuildRunner::startThread);
+        CompletableFuture<Long> logged =
+                CompletableFuture.supplyAsync(() -> copyOutput(process, log), BuildRunner::startThread);
         awaitExit(process, watcher);
         try {
             logged.join();
@@ -166,7 +159,9 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
                         workspace.source(),
                         workspace.fragment(),
                         workspace.writerLock().file())
-                .reading(Make.RESOURCES.stream().map(workspace.directory()::resolve).toArray(Path[]::new))
+                .reading(Make.RESOURCES.stream()
+                        .map(workspace.directory()::resolve)
+                        .toArray(Path[]::new))
                 .writing(workspace.objects(), workspace.precompiled())
                 .wrap(command);
     }

@@ -1,7 +1,7 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.common.host.Checksums;
+import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,6 +48,7 @@ final class CachedKernel {
 
     /** Whether a directory holds a usable kernel: its checksums match, and no killed objcopy left its Image empty. */
     static boolean isIntact(Path directory) {
-        return Checksums.intact(directory) && directory.resolve("Image").toFile().length() > 0;
+        return Checksums.intact(directory)
+                && directory.resolve("Image").toFile().length() > 0;
     }
 }

@@ -75,7 +75,9 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         builds.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
             for (PlannedTest test : plan) {
                 if (!test.isDone()) {
-                    StateFiles.write(test.resultFile(), testPatch(test.index(), test.sources()).text());
+                    StateFiles.write(
+                            test.resultFile(),
+                            testPatch(test.index(), test.sources()).text());
                 }
             }
         });

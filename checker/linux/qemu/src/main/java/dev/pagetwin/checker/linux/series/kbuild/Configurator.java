@@ -1,9 +1,9 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.result.BadInput;
 import dev.pagetwin.checker.linux.guest.setup.KernelConfig;
+import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -127,7 +127,8 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         List<CompileCommand> readers = new ArrayList<>();
         for (String object :
                 new TreeSet<>(new BuildRecords(workspace).targets(base.make().tools()))) {
-            String commandFileText = StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
+            String commandFileText =
+                    StateFiles.read(new KbuildTarget(workspace.objects().resolve(object)).commandFile());
             Optional<CompileCommand> command = CompileCommand.of(workspace, object, commandFileText);
             command.ifPresent(commands::add);
             if (names.stream().anyMatch(commandFileText::contains)) {

@@ -52,7 +52,8 @@ final class HeaderUsers {
      * @param newFingerprints the fingerprints that only the side after the change has
      * @param sameNames whether both sides declare the same names in the same way
      */
-    private record Prefix(Side before, Side after, ChangedMacros macros, Set<Long> newFingerprints, boolean sameNames) {}
+    private record Prefix(
+            Side before, Side after, ChangedMacros macros, Set<Long> newFingerprints, boolean sameNames) {}
 
     /**
      * A warning of the compiler, except that a macro is redefined. That one is harmless: a file's own {@code pr_fmt}
@@ -64,6 +65,7 @@ final class HeaderUsers {
     private final Preprocessor base;
     /** Runs the preprocessor on the sources after the change. */
     private final Preprocessor patched;
+
     private final ChangedHeaders headers;
     private final Preprocessed.Parser parser;
 
@@ -101,7 +103,8 @@ final class HeaderUsers {
                 users.forEach(command -> reject(command, e));
             }
         }
-        List<CompileCommand> withoutCommonHeaders = commands.stream().filter(command -> command.common() == null).toList();
+        List<CompileCommand> withoutCommonHeaders =
+                commands.stream().filter(command -> command.common() == null).toList();
         compareAll(withoutCommonHeaders, /* prefix= */ null);
         MakeOutput output = patched.make().runAll(checks, "checking the changed headers");
         if (output.status() != 0 || WARNING.matcher(output.text()).find()) {

@@ -1,8 +1,8 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
+import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
-import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -112,7 +112,9 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         Set<String> paths = paths();
         Kconfig kconfig = Kconfig.read(tree, version, paths);
         Kconfig baseKconfig = Kconfig.read(tree, series.base(), paths);
-        List<String> added = kconfig.addedSince(baseKconfig).stream().filter(kconfig::isSwitch).toList();
+        List<String> added = kconfig.addedSince(baseKconfig).stream()
+                .filter(kconfig::isSwitch)
+                .toList();
         // The user's config may name options that only a later patch adds. This version cannot have those.
         Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);

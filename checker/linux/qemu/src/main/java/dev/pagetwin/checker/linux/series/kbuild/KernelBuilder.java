@@ -1,7 +1,5 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
-import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.common.host.SetupException;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.result.BadInput;
@@ -11,6 +9,8 @@ import dev.pagetwin.checker.common.stop.Stop;
 import dev.pagetwin.checker.common.stop.Unsupported;
 import dev.pagetwin.checker.linux.guest.setup.DiskSpace;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
+import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
+import dev.pagetwin.checker.linux.series.kbuild.config.DebugOptions;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
 import dev.pagetwin.checker.common.host.Digest;
-import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
 import dev.pagetwin.checker.common.host.Subprocess;
 import dev.pagetwin.checker.common.stop.Unsupported;
@@ -9,20 +8,14 @@ import dev.pagetwin.checker.linux.common.host.Sandbox;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.guest.vm.Layout;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Runs the tree's own kbuild in a sandbox, in which it can write only the workspace's objects. {@link SeriesBuilds}
@@ -191,7 +184,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
         List<String> program = inObjectDirectory();
         // xargs gives each line of the list to a shell of its own.
-        program.addAll(List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
+        program.addAll(
+                List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
         MakeOutput output = runner().run(List.of(), program, phase);
         Files.delete(list);
         return output;
@@ -203,7 +197,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         // After the text of the script come its $0 and its arguments.
         program.addAll(List.of("bash", "-c", resource("debug-info"), "debug-info", "" + BuildProgress.JOBS));
         program.addAll(files);
-        List<String> withoutSuffix = files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
+        List<String> withoutSuffix =
+                files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
         Consumer<List<String>> estimate = progress.compiling(workspace.source(), withoutSuffix);
         MakeOutput output = runner().run(List.of(), program, soFar -> estimate.accept(soFar.started()));
         if (output.status() != 0) {
@@ -303,5 +298,4 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         }
         return output;
     }
-
 }

@@ -36,6 +36,7 @@ record MakeOutput(String text, int status) {
     /** The lines that are not shown with an error: kbuild's progress, comments, blank lines and make's summaries. */
     private static final Pattern CHATTER = Pattern.compile("  [A-Z][A-Z0-9_]+ +\\S+|#.*|"
             + "|make.*(Error \\d+|Waiting for unfinished.*|not remade because of errors.)");
+
     private static final Pattern MISSING_TOOL = Pattern.compile("(\\S+): (command )?not found");
     /** make's report of a recipe with status 1, an error in a Makefile, or a missing prerequisite. */
     private static final Pattern SOURCE_ERROR =
@@ -82,7 +83,8 @@ record MakeOutput(String text, int status) {
 
     /** Returns whether a signal, a full disk or another problem of the host has cut the build short. */
     boolean failedOnHost() {
-        return status > KILLED_BY_SIGNAL || (status != 0 && HOST_ERROR.matcher(text).find());
+        return status > KILLED_BY_SIGNAL
+                || (status != 0 && HOST_ERROR.matcher(text).find());
     }
 
     /**
@@ -115,8 +117,10 @@ record MakeOutput(String text, int status) {
                 .filter(i -> lines.get(i).contains("error: "))
                 .toArray();
         int from = errorIndexes.length == 0 ? 0 : Math.max(0, errorIndexes[0] - CONTEXT_LINES);
-        int[] omittedErrors = IntStream.of(errorIndexes).filter(i -> i >= from + ENOUGH_LINES).toArray();
-        List<String> shown = new ArrayList<>(lines.subList(from, omittedErrors.length == 0 ? lines.size() : omittedErrors[0]));
+        int[] omittedErrors =
+                IntStream.of(errorIndexes).filter(i -> i >= from + ENOUGH_LINES).toArray();
+        List<String> shown =
+                new ArrayList<>(lines.subList(from, omittedErrors.length == 0 ? lines.size() : omittedErrors[0]));
         if (omittedErrors.length > 0) {
             shown.add("and " + Phrases.count(omittedErrors.length, "more error"));
         }

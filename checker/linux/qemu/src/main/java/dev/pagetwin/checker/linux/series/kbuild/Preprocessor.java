@@ -33,6 +33,7 @@ record Preprocessor(Make make, Path directory, String version) {
 
     /** Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. */
     private static final String OPTIONS = " -Wno-error -ftrack-macro-expansion=0 -D__COUNTER__=" + Preprocessed.COUNTER;
+
     private static final Pattern WARNING = Pattern.compile("warning: .*");
 
     /** The output of gcc. The warnings are without their positions. */

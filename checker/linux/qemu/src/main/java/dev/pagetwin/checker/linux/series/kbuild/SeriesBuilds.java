@@ -1,13 +1,12 @@
 package dev.pagetwin.checker.linux.series.kbuild;
 
-import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.result.BadInput;
-import dev.pagetwin.checker.linux.common.host.Checksums;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.series.kbuild.Jobs.Job;
 import dev.pagetwin.checker.linux.series.kbuild.ObjectSet.State;
+import dev.pagetwin.checker.linux.series.kbuild.config.ConfigRequest;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import dev.pagetwin.checker.linux.series.patch.Series;
 import java.io.IOException;
@@ -410,7 +409,9 @@ final class SeriesBuilds {
             workspace.active().set(State.BUILT, job.key());
             // An intact kernel in the cache is not replaced, as another run may be booting it.
             if (!CachedKernel.isIntact(kernelDirectory(job))) {
-                cache.publish(kernelDirectory(job), directory -> CachedKernel.store(directory, version.make(), tools, job.name(), version.notes()));
+                cache.publish(
+                        kernelDirectory(job),
+                        directory -> CachedKernel.store(directory, version.make(), tools, job.name(), version.notes()));
             }
             return compiled;
         } catch (CompileError e) {
@@ -486,8 +487,4 @@ final class SeriesBuilds {
         }
         return suspects;
     }
-
-
-
-
 }

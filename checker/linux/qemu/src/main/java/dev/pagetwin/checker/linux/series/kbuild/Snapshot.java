@@ -75,9 +75,11 @@ public final class Snapshot {
     private final Overlay overlay;
     /** The directory that remembers digests between runs: of each stamp, and of each whole version. */
     private final Path index;
+
     private final BuildProgress progress;
     /** The output of {@link #list}. */
     private final String listing;
+
     private final String listingDigest;
     /** The snapshot of the tree without an overlay, or null if this is that snapshot. */
     private final @Nullable Snapshot disk;
@@ -259,10 +261,8 @@ public final class Snapshot {
             progress.checkStop();
             List<String> command = new ArrayList<>(List.of("sha256sum", "--zero", "--"));
             command.addAll(paths.subList(from, Math.min(paths.size(), from + FILES_PER_COMMAND)));
-            String output = new Subprocess(command)
-                    .in(tree)
-                    .run(index, COMMAND_TIMEOUT)
-                    .out();
+            String output =
+                    new Subprocess(command).in(tree).run(index, COMMAND_TIMEOUT).out();
             // Each line is "HASH  PATH" and a NUL.
             // If sha256sum was killed, its last line may name only the start of a path.
             String wholeLines = output.substring(0, output.lastIndexOf('\0') + 1);

@@ -154,7 +154,8 @@ final class DiffParser {
 
     /** Whether the current line is the {@code +++} line of a diff: it has a directory, or a hunk follows it. */
     private boolean isAtFileHeader() {
-        return startsWith(NEW_FILE_HEADER) || (current().startsWith("+++ ") && line(position + 1).startsWith("@@"));
+        return startsWith(NEW_FILE_HEADER)
+                || (current().startsWith("+++ ") && line(position + 1).startsWith("@@"));
     }
 
     /** Removes the indentation of a diff that starts here and is indented as a whole, as GNU patch does. */
@@ -175,7 +176,9 @@ final class DiffParser {
     }
 
     private boolean hasUnindentedDiffBelow() {
-        return lines.stream().skip(position).anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt());
+        return lines.stream()
+                .skip(position)
+                .anyMatch(later -> NEW_FILE_HEADER.matcher(later).lookingAt());
     }
 
     /**
@@ -322,7 +325,9 @@ final class DiffParser {
         if (isDamagedHunkHeader) {
             throw unexpected("a hunk header such as @@ -1,3 +1,4 @@");
         }
-        if (place != Place.MESSAGE && current().startsWith("--- a/") && !line(position + 1).startsWith("+++ ")) {
+        if (place != Place.MESSAGE
+                && current().startsWith("--- a/")
+                && !line(position + 1).startsWith("+++ ")) {
             // Point the message at the line that should have been the +++ line.
             position++;
             throw unexpected("the +++ line of a file header");

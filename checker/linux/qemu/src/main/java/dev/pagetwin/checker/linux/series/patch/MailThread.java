@@ -50,7 +50,8 @@ final class MailThread {
                 .toList();
         SortedMap<Integer, PatchMail> patchByPosition = new TreeMap<>();
         for (List<Integer> positions : groupIntoThreads(mails)) {
-            MailThread thread = new MailThread(positions.stream().map(mails::get).toList());
+            MailThread thread =
+                    new MailThread(positions.stream().map(mails::get).toList());
             List<PatchMail> latest = thread.latest(candidates);
 
             // Reorder the chosen patches among their own positions. If the input has 2/2 at position 4 and 1/2 at
@@ -75,7 +76,9 @@ final class MailThread {
     /** Notes a mail that is not applied. All replies without a diff share one entry. */
     private static void noteLeftOut(PatchMail mail, Notes notes) {
         boolean isDiscussion = !mail.hasDiff() && mail.subject().isReply();
-        notes.add(Notes.Kind.LEFT_OUT, isDiscussion ? "replies without a diff" : mail.subject().text());
+        notes.add(
+                Notes.Kind.LEFT_OUT,
+                isDiscussion ? "replies without a diff" : mail.subject().text());
     }
 
     /** Returns whether a mail is the cover letter of other mails. Its diff is then an interdiff, and no patch. */
@@ -149,7 +152,8 @@ final class MailThread {
                 .map(PatchMail::subject)
                 .anyMatch(other -> other.isCoverLetter() && other.inSeriesOf(first));
         // The total is the 5 in a subject such as [PATCH 2/5].
-        boolean hasNewTotal = slotOf(mail -> mail.subject().total() == first.total()).isEmpty();
+        boolean hasNewTotal =
+                slotOf(mail -> mail.subject().total() == first.total()).isEmpty();
         if (hasEveryNumber || hasCoverLetter || hasNewTotal) {
             chosen.clear();
         }

@@ -80,7 +80,8 @@ public record OrderingChange(String path, String primitive) {
             List<Statement> oldStatements = before.getOrDefault(name, List.of());
             List<Statement> newStatements = after.getOrDefault(name, List.of());
             if (!oldStatements.equals(newStatements)) {
-                changedOrCrossed(oldStatements, newStatements).forEach(statement -> primitives.addAll(statement.primitives()));
+                changedOrCrossed(oldStatements, newStatements)
+                        .forEach(statement -> primitives.addAll(statement.primitives()));
             }
         }
         return primitives;
@@ -104,14 +105,18 @@ public record OrderingChange(String path, String primitive) {
     /** Returns the statements that only one version has, and those that another statement has moved across. */
     private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
         Set<Statement> changed = difference(oldStatements, newStatements);
-        List<Statement> keptBefore =
-                oldStatements.stream().filter(statement -> !changed.contains(statement)).toList();
-        List<Statement> keptAfter =
-                newStatements.stream().filter(statement -> !changed.contains(statement)).toList();
+        List<Statement> keptBefore = oldStatements.stream()
+                .filter(statement -> !changed.contains(statement))
+                .toList();
+        List<Statement> keptAfter = newStatements.stream()
+                .filter(statement -> !changed.contains(statement))
+                .toList();
         for (int i = 0; i < keptBefore.size(); i++) {
             Statement statement = keptBefore.get(i);
             // A statement was not crossed if it keeps its position, and has the same statements before it.
-            boolean staysInPlace = statement.equals(keptAfter.get(i)) && difference(keptBefore.subList(0, i), keptAfter.subList(0, i)).isEmpty();
+            boolean staysInPlace = statement.equals(keptAfter.get(i))
+                    && difference(keptBefore.subList(0, i), keptAfter.subList(0, i))
+                            .isEmpty();
             if (!staysInPlace) {
                 changed.add(statement);
             }

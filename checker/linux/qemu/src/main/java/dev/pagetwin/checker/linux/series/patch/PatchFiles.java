@@ -29,6 +29,7 @@ record PatchFiles(Git git, Notes notes) {
     private static final Pattern DIGITS = Pattern.compile("\\d+");
     /** The longest file name. Numbers are padded to this width for sorting. */
     private static final int LONGEST_NAME = 255;
+
     private static final String GZIP_MAGIC = "\u001f\u008b";
     private static final int MAX_UNPACKED_MEGABYTES = 128;
 

@@ -43,6 +43,7 @@ record PatchMail(
 
     /** The part of a Date header such as {@code 5 Jan 2026 12:00:00 +0100}. */
     private static final Pattern DATE = Pattern.compile("\\d{1,2} \\w{3} \\d{4} [\\d:]{5,8}( [+-]\\d{4})?");
+
     private static final Pattern BASE_COMMIT = Pattern.compile("(?m)(?<=^base-commit: )[0-9a-f]{7,64}\\b");
 
     /** Decodes an mbox, a mail or a diff. */
@@ -50,7 +51,8 @@ record PatchMail(
         // If the first line ends in CRLF, the whole input was converted. Otherwise any CR belongs to a patched file.
         boolean hasCrlf = input.startsWith("\r", input.indexOf('\n') - 1);
         String text = hasCrlf ? input.replace("\r\n", "\n") : input;
-        boolean isMail = MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
+        boolean isMail =
+                MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
         if (!isMail) {
             return List.of(new PatchMail(
                     SubjectLine.untagged(name), "", List.of(), Instant.EPOCH, firstMatch(BASE_COMMIT, text), text, 1));
@@ -117,7 +119,8 @@ record PatchMail(
     private static String header(String mail, String name) {
         int end = mail.indexOf("\n\n");
         String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
-        return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded).strip();
+        return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded)
+                .strip();
     }
 
     /** Parses a Date header. Unreadable dates are all equal, so such mails keep the order of the input. */

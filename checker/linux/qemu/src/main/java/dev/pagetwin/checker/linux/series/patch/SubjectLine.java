@@ -13,6 +13,7 @@ import java.util.regex.Pattern;
 record SubjectLine(String text, String title, Revision revision, int number, int total) {
     /** All leading parts in square brackets. */
     private static final Pattern TAGS = Pattern.compile("^(\\s*\\[[^]]*])*+\\s*");
+
     private static final Pattern VERSION = Pattern.compile("(?<=\\bv|patchv)\\d{1,4}\\b");
     private static final Pattern NUMBER = Pattern.compile("\\b\\d{1,4}/\\d{1,4}\\b");
 

@@ -28,6 +28,7 @@ final class Versions {
     private final SortedMap<String, Overlay.Entry> current = new TreeMap<>();
     /** The paths that any patch has named. */
     private final Set<String> touched = new TreeSet<>();
+
     private final List<Series.Patch> patches = new ArrayList<>();
     private Overlay base = Overlay.NONE;
 

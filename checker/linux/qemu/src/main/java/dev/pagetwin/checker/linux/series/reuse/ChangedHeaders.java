@@ -26,6 +26,7 @@ public final class ChangedHeaders {
     private final Map<String, String> guards = new HashMap<>();
     /** The cached results of {@link #treePath}. */
     private final Map<String, String> treePaths = new HashMap<>();
+
     private final UnaryOperator<String> resolver;
     private boolean hasNewFile;
 

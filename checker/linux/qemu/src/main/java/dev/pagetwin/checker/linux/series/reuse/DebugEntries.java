@@ -63,6 +63,7 @@ final class DebugEntries {
     private final ByteBuffer abbreviations;
     /** The paths of the source files, by their numbers. */
     private final List<String> files;
+
     private final MovedLines moved;
     /** The file number of each entry so far, by the entry's offset. */
     private final Map<Integer, Integer> fileByEntry = new HashMap<>();

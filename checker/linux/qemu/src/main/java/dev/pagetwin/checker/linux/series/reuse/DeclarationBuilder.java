@@ -39,6 +39,7 @@ final class DeclarationBuilder {
     private static final Pattern FUNCTION = Pattern.compile("[\\w* ]+ (\\w+) \\( [;{]");
     /** The outline of an extern variable or array. The group is its name. */
     private static final Pattern EXTERN_VARIABLE = Pattern.compile("extern [\\w* ]+ (\\w+) (?:\\[ )?;");
+
     private static final Set<String> INLINE = Set.of("inline", "__inline", "__inline__");
     private static final Set<String> ASM = Set.of("asm", "__asm", "__asm__");
     /** The keywords that a tag follows, as {@code page} does in {@code struct page}. */
@@ -71,6 +72,7 @@ final class DeclarationBuilder {
 
     /** The source file in which the declaration begins. */
     private final String file;
+
     private final int firstLine;
     /** All tokens so far, each followed by a space. */
     private final StringBuilder text = new StringBuilder();

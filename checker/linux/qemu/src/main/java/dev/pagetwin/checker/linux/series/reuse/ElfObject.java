@@ -17,6 +17,7 @@ import java.util.function.IntUnaryOperator;
 final class ElfObject {
     /** The magic number, then ELFCLASS64 and ELFDATA2LSB. */
     private static final String IDENTIFICATION = "\177ELF\2\1";
+
     private static final int E_SHOFF = 40;
     private static final int E_SHNUM = 60;
     private static final int E_SHSTRNDX = 62;
@@ -119,7 +120,10 @@ final class ElfObject {
         int sectionTableOffset = (endOfContents + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
         ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)
                 .order(file.order());
-        result.put(file.array()).put(contents).putLong(E_SHOFF, sectionTableOffset).position(sectionTableOffset);
+        result.put(file.array())
+                .put(contents)
+                .putLong(E_SHOFF, sectionTableOffset)
+                .position(sectionTableOffset);
         headers.forEach(result::put);
         return result.array();
     }

@@ -147,7 +147,8 @@ final class LineProgram {
         int opcode = Byte.toUnsignedInt(in.get());
         if (opcode >= in.get(OPCODE_BASE_OFFSET)) {
             // A special opcode encodes an advance of the line and of the address, and emits a row.
-            line += in.get(LINE_BASE_OFFSET) + (opcode - in.get(OPCODE_BASE_OFFSET)) % Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
+            line += in.get(LINE_BASE_OFFSET)
+                    + (opcode - in.get(OPCODE_BASE_OFFSET)) % Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
             return true;
         }
         switch (opcode) {

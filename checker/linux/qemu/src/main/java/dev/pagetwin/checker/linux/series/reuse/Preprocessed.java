@@ -34,6 +34,7 @@ public final class Preprocessed {
     private final List<Declaration> declarations = new ArrayList<>();
     /** The files that the line markers have named. */
     private final Set<String> files = new HashSet<>();
+
     private final Parser parser;
 
     /** The declaration that is being read, or null between declarations. */

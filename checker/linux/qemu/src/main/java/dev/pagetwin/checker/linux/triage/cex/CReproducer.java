@@ -36,7 +36,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -109,7 +108,8 @@ public final class CReproducer {
         Violation.Mismatch wrongValue = failure.mismatch();
         List<ReproducerCheck> checks =
                 wrongValue == null ? List.of() : List.of(ReproducerCheck.recorded(program, failure.call(), wrongValue));
-        String counter = failure.source() == Failure.Source.LEAK ? leakCounterRow(failure.subject(), cex.pageSize()) : "";
+        String counter =
+                failure.source() == Failure.Source.LEAK ? leakCounterRow(failure.subject(), cex.pageSize()) : "";
         boolean dies = failure.kind() == Failure.Kind.PROCESS_DIED;
         String blindSpot = blindSpot(cex.finding(), cex.pageSize());
         List<String> notes = new ArrayList<>(List.of("Linux " + cex.kernel() + ": " + failure.text()));
@@ -159,7 +159,8 @@ public final class CReproducer {
             case INVARIANTS -> "a process cannot see the kernel's counts, flags and PTEs: use pagetwin linux replay";
             case MONITOR -> "a process cannot see what a TLB may hold: use pagetwin linux replay";
             case LEAK -> blindSpotOfLeak(failure, pageSize);
-            case CRASH -> taintsKernel(failure) ? "" : "this report may not taint the kernel: look for it on the console";
+            case CRASH ->
+                taintsKernel(failure) ? "" : "this report may not taint the kernel: look for it on the console";
         };
     }
 

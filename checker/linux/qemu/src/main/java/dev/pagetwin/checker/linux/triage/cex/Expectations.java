@@ -3,13 +3,13 @@ package dev.pagetwin.checker.linux.triage.cex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Memory;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Step;
 import dev.pagetwin.checker.litmus.syscall.SyscallOracle;
 import dev.pagetwin.checker.litmus.syscall.Violation;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +78,8 @@ final class Expectations {
     /** Predicts whether an access faults on one of its pages. A ptrace write needs only a readable VMA. */
     private static Observation.Fault fault(Memory memory, Call call, int page) {
         Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
-        boolean isAllowed = !call.type().takes(Arg.VA) || memory.vma(call.mm(), call.va() + page).permits(access);
+        boolean isAllowed = !call.type().takes(Arg.VA)
+                || memory.vma(call.mm(), call.va() + page).permits(access);
         return isAllowed ? Observation.Fault.NONE : Observation.Fault.SIGSEGV;
     }
 

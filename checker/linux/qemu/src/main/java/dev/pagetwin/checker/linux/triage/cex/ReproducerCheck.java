@@ -54,7 +54,8 @@ record ReproducerCheck(int call, Seen field, Span pages, Span granules, Rule rul
         // userfaultfd returns a number of pages. If the recorded number was too large, so is every larger one.
         boolean isPageCount = value.kind() == Violation.Kind.WRONG_RESULT && value.found() > 0;
         long lastFailing = isPageCount ? Math.max(value.found(), call.len()) : value.found();
-        List<Long> failing = LongStream.rangeClosed(value.found(), lastFailing).boxed().toList();
+        List<Long> failing =
+                LongStream.rangeClosed(value.found(), lastFailing).boxed().toList();
         return new ReproducerCheck(index, field, page, granule, Rule.NONE_OF, failing);
     }
 

@@ -96,7 +96,9 @@ public record Change(
             List<Transition> members) {
         Difference shown = find(differences, observable).orElseThrow();
         Finding counterexample = counterexample(
-                Visit.comparisonProgram(example.space(kernel)), example.program().calls().size(), shown);
+                Visit.comparisonProgram(example.space(kernel)),
+                example.program().calls().size(),
+                shown);
         return new Change(
                 shown,
                 example.after(),

@@ -143,6 +143,7 @@ final class ChangeGrouping {
     private boolean concernsPages(Transition transition) {
         return differences(transition).stream()
                 .map(difference -> difference.observable().category())
-                .anyMatch(category -> category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);
+                .anyMatch(category ->
+                        category == Category.RESULT || category == Category.DATA || category == Category.PAGE_STATE);
     }
 }

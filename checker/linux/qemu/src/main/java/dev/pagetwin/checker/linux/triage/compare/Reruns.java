@@ -34,6 +34,7 @@ final class Reruns {
 
     /** The calls that run before the program to keep khugepaged quiet; mostly none. */
     private final List<Call> prelude;
+
     private final Map<Disturbance, Subject.Observed> withPatch = new HashMap<>();
     private final Map<Disturbance, Subject.Observed> onBase = new HashMap<>();
 

@@ -6,13 +6,13 @@ import dev.pagetwin.checker.linux.search.replay.KernelCex;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Errno;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Observation.Fault;
 import dev.pagetwin.checker.litmus.syscall.Program;
 import dev.pagetwin.checker.litmus.syscall.Violation.Kind;
 import dev.pagetwin.checker.litmus.syscall.Violation.Mismatch;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -60,6 +60,7 @@ final class MainFunction {
 
     /** The counterexample: the failure, its program, and the settings of the kernel. */
     private final KernelCex cex;
+
     private final Program program;
 
     /** The statements so far. */
@@ -135,7 +136,8 @@ final class MainFunction {
      * to report.
      */
     private List<Call> callsToMake(Failure failure) {
-        List<Call> calls = new ArrayList<>(failure.mismatch() == null ? program.calls() : program.calls().subList(0, failure.call()));
+        List<Call> calls = new ArrayList<>(
+                failure.mismatch() == null ? program.calls() : program.calls().subList(0, failure.call()));
         while (!calls.isEmpty() && calls.get(calls.size() - 1).type() == CallType.EXIT) {
             calls.remove(calls.size() - 1);
         }
@@ -172,7 +174,8 @@ final class MainFunction {
      * executor does.
      */
     private void addInjected(Call call) throws NoShortForm {
-        boolean isVisibleSyscall = !INSTRUCTIONS.contains(call.type()) && !call.type().invisible();
+        boolean isVisibleSyscall =
+                !INSTRUCTIONS.contains(call.type()) && !call.type().invisible();
         // In an unchecked program, later calls rely only on a fork.
         boolean isReliedOn = !program.setup().has(Arg.UNCHECKED) || call.type() == CallType.FORK;
         add("fail_nth(nth);");
@@ -244,8 +247,8 @@ final class MainFunction {
             }
             // The PMD size has its files in the main directory, and each smaller size in a subdirectory.
             int kilobytes = (cex.pageSize() / 1024) << order;
-            String directory =
-                    "/sys/kernel/mm/transparent_hugepage/" + (order == pmdOrder ? "" : "hugepages-" + kilobytes + "kB/");
+            String directory = "/sys/kernel/mm/transparent_hugepage/"
+                    + (order == pmdOrder ? "" : "hugepages-" + kilobytes + "kB/");
             // Anonymous memory has no folios of order 1.
             if (order > 1) {
                 String off = order == pmdOrder ? "madvise" : "never";
@@ -309,7 +312,10 @@ final class MainFunction {
         } else if (wrong.kind() == Kind.WRONG_RESULT && (wrong.found() < 0 || expected < 0)) {
             // A negative result is an errno. The results in the next two cases are numbers of pages.
             addVerdict(
-                    "ERROR_OF(" + expression(call) + ")", "errno", errnoName(expected), "value != " + errnoName(wrong.found()));
+                    "ERROR_OF(" + expression(call) + ")",
+                    "errno",
+                    errnoName(expected),
+                    "value != " + errnoName(wrong.found()));
         } else if (wrong.kind() == Kind.WRONG_RESULT && wrong.found() < expected) {
             addVerdict(expression(call), "pages", "more than " + wrong.found(), "value > " + wrong.found());
         } else if (wrong.kind() == Kind.WRONG_RESULT) {
@@ -377,7 +383,8 @@ final class MainFunction {
     /** Adds the last statements, which pass if {@code code} gives one of the allowed values. */
     private void addVerdictForValues(String code, String label, List<Long> allowed) {
         String values = allowed.stream().map(String::valueOf).collect(Collectors.joining(" or "));
-        String isAllowed = "value == " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" || value == "));
+        String isAllowed =
+                "value == " + allowed.stream().map(String::valueOf).collect(Collectors.joining(" || value == "));
         addVerdict(code, label, values, isAllowed);
     }
 

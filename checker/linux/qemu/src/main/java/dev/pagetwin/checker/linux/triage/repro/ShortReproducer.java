@@ -107,7 +107,10 @@ record ShortReproducer(String source, List<String> arguments) {
     private static String mainFunction(
             String helpers, List<String> parent, List<String> statements, boolean takesArguments) {
         String body = Stream.of(
-                        linesMarked(helpers, MAIN_MARK), parent.stream(), linesMarked(helpers, PROCESS_MARK), statements.stream())
+                        linesMarked(helpers, MAIN_MARK),
+                        parent.stream(),
+                        linesMarked(helpers, PROCESS_MARK),
+                        statements.stream())
                 .flatMap(lines -> lines)
                 .map(line -> wrap("\t" + line).stripTrailing() + "\n")
                 .collect(Collectors.joining());

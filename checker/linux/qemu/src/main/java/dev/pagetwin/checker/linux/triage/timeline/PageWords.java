@@ -8,8 +8,8 @@ import dev.pagetwin.checker.linux.guest.vm.Trace;
 import dev.pagetwin.checker.linux.oracle.conform.GuestPages;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import dev.pagetwin.checker.model.script.page.AbstractPage;
 import dev.pagetwin.checker.model.script.page.AbstractPage.Flag;
@@ -72,7 +72,8 @@ final class PageWords {
         this.procfs = PageState.of(program, trace, index).get(0);
         long descriptor = descriptors[basePage];
         GuestState pluginState = trace.states().get(index);
-        AbstractPage fromPlugin = pluginState == null ? null : GuestPages.find(pluginState, procfs, descriptor, pageSize);
+        AbstractPage fromPlugin =
+                pluginState == null ? null : GuestPages.find(pluginState, procfs, descriptor, pageSize);
         this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
         this.page = fromPlugin == null ? GuestPages.fromProcfs(procfs, descriptor) : fromPlugin;

@@ -99,7 +99,8 @@ public record StateTable(
         notes.addAll(base == null ? testedTimeline.notes() : mergeNotes(baseTimeline.notes(), testedTimeline.notes()));
         String gap = base == null
                 ? describeGap("kernel", testedTimeline, plan)
-                : (describeGap("patched kernel", testedTimeline, plan) + " " + describeGap("base", baseTimeline, plan)).strip();
+                : (describeGap("patched kernel", testedTimeline, plan) + " " + describeGap("base", baseTimeline, plan))
+                        .strip();
         return new StateTable(steps, base != null, plan.partial(), gap, notes);
     }
 
@@ -111,7 +112,8 @@ public record StateTable(
             // A pause is a point at which the pages were read. It is named by the last call of its step.
             int call = pause.last();
             if (tested.steps().containsKey(call) || base.steps().containsKey(call)) {
-                boolean isLastStep = call == plan.pauses().get(plan.pauses().size() - 1).last();
+                boolean isLastStep =
+                        call == plan.pauses().get(plan.pauses().size() - 1).last();
                 SortedSet<PageAddress> shown = changedPages(tested, previous, call, isLastStep);
                 shown.addAll(changedPages(base, previous, call, isLastStep));
                 steps.put(call, rows(shown, base.after(call), tested.after(call)));
@@ -157,11 +159,14 @@ public record StateTable(
         Map<RowKey, List<PageAddress>> groups = new LinkedHashMap<>();
         for (PageAddress address : shown) {
             RowKey key = new RowKey(
-                    address.mm(), readingOf(base, address).words(), readingOf(tested, address).words());
+                    address.mm(),
+                    readingOf(base, address).words(),
+                    readingOf(tested, address).words());
             groups.computeIfAbsent(key, unused -> new ArrayList<>()).add(address);
         }
         return groups.values().stream()
-                .map(pages -> new PageRow(PageAddress.text(pages), readingOf(base, pages.get(0)), readingOf(tested, pages.get(0))))
+                .map(pages -> new PageRow(
+                        PageAddress.text(pages), readingOf(base, pages.get(0)), readingOf(tested, pages.get(0))))
                 .toList();
     }
 

@@ -12,9 +12,9 @@ import dev.pagetwin.checker.linux.triage.timeline.ReadingPlan.Pause;
 import dev.pagetwin.checker.litmus.syscall.Arg;
 import dev.pagetwin.checker.litmus.syscall.Call;
 import dev.pagetwin.checker.litmus.syscall.CallType;
-import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.Observation;
 import dev.pagetwin.checker.litmus.syscall.Program;
+import dev.pagetwin.checker.litmus.syscall.page.Content;
 import dev.pagetwin.checker.litmus.syscall.page.Vma;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,6 +44,7 @@ final class TimelineReader {
      * The number of calls before the snapshot from which the failing run has started; 0 if it ran from its beginning.
      */
     private final int savedAfter;
+
     private final ShownKernel kernel;
 
     /** The pages that were read after each step, by the number of the step's last call. */
@@ -226,7 +227,8 @@ final class TimelineReader {
         if (program.setup().has(Arg.CPUS)) {
             notes.add(unread + ": the second CPU could be changing them.");
         } else if (!kernel.isFullyReadable()) {
-            notes.add((stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
+            notes.add(
+                    (stepsWithoutState.isEmpty() ? "Saved tags were not read" : unread) + ": " + kernel.limit() + ".");
         } else if (!stepsWithoutState.isEmpty()) {
             notes.add(unread + " after call " + PageAddress.ranges(List.copyOf(stepsWithoutState))
                     + ": the kernel was still at work on user memory.");

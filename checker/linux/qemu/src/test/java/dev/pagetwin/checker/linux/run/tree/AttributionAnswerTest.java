@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.pagetwin.checker.common.result.Baseline;
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.common.result.Progress;
@@ -25,7 +26,15 @@ class AttributionAnswerTest {
 
     private RunContext context() {
         return new RunContext(
-                Budget.DEFAULT, 1, null, out, false, Progress.NONE, Stop.NEVER, new Baseline(Set.of(), false), line -> {});
+                Budget.DEFAULT,
+                1,
+                null,
+                out,
+                false,
+                Progress.NONE,
+                Stop.NEVER,
+                new Baseline(Set.of(), false),
+                line -> {});
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.pagetwin.checker.common.result.Budget;
 import dev.pagetwin.checker.linux.run.tree.Budgets.Purpose;
-import dev.pagetwin.checker.linux.search.SearchBudget;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
 

@@ -1,6 +1,7 @@
 package dev.pagetwin.checker.linux.run.tree;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.pagetwin.checker.common.result.TestResult;
 import dev.pagetwin.checker.common.result.Verdict;
 import dev.pagetwin.checker.linux.guest.calls.Capabilities;
@@ -18,7 +19,8 @@ class SymptomTest {
     @Test
     void anEarlierPatchIsBlamedOnlyForTheSameFailureAtBoot() {
         Capabilities less = FakeSearch.without(KERNEL, Feature.ZSWAP, "EINVAL");
-        TestResult lost = VerdictTable.judge(ComparisonEvidence.ofFeatures(KERNEL, less).get(0));
+        TestResult lost =
+                VerdictTable.judge(ComparisonEvidence.ofFeatures(KERNEL, less).get(0));
         TestResult crash = TestResult.of("boot", Verdict.FAIL, "panic");
         assertThat(Stream.of(KERNEL, less).map(kernel -> Symptom.showsAtBoot(lost, KERNEL, kernel)))
                 .containsExactly(false, true);

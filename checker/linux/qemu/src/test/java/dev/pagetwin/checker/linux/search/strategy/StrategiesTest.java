@@ -122,7 +122,9 @@ class StrategiesTest {
 
     @Test
     void aRandomCallThatReachesThePatchJoinsTheCorpus() {
-        FakeSearch search = search("").until(running -> running.corpus.plainCallRanPatch()).check(FakeSearch.AMPLE, Strategy.RANDOM);
+        FakeSearch search = search("")
+                .until(running -> running.corpus.plainCallRanPatch())
+                .check(FakeSearch.AMPLE, Strategy.RANDOM);
         assertThat(search.corpus.transitions()).anyMatch(Transition::ranPatch);
     }
 

@@ -1,9 +1,5 @@
 package dev.pagetwin.checker.linux.series.kbuild.program;
 
-import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
-import dev.pagetwin.checker.linux.series.kbuild.HostTools;
-import dev.pagetwin.checker.linux.series.kbuild.Snapshot;
-import dev.pagetwin.checker.linux.series.kbuild.SourceCopy;
 import dev.pagetwin.checker.common.host.Digest;
 import dev.pagetwin.checker.common.host.Directories;
 import dev.pagetwin.checker.common.host.Resource;
@@ -17,6 +13,10 @@ import dev.pagetwin.checker.linux.guest.setup.Setup;
 import dev.pagetwin.checker.linux.guest.setup.Toolchain;
 import dev.pagetwin.checker.linux.guest.vm.Protocol;
 import dev.pagetwin.checker.linux.guest.vm.VmConfig;
+import dev.pagetwin.checker.linux.series.kbuild.BuildCache;
+import dev.pagetwin.checker.linux.series.kbuild.HostTools;
+import dev.pagetwin.checker.linux.series.kbuild.Snapshot;
+import dev.pagetwin.checker.linux.series.kbuild.SourceCopy;
 import dev.pagetwin.checker.linux.series.patch.Overlay;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +65,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     private static final String PATHS_FOR_C_FILES =
             UserProgram.SELFTESTS + "kselftest.h " + UserProgram.SELFTESTS + "kselftest_harness.h";
     /** A library or the dynamic loader in the output of readelf. The group is its file name. */
-    private static final Pattern NEEDED_LIBRARY = Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
+    private static final Pattern NEEDED_LIBRARY =
+            Pattern.compile("(?:Shared library: \\[|interpreter: /lib/)([^]/]+)]");
     /** An error of the compiler or the linker. */
     private static final Pattern ERROR = Pattern.compile("[Ee]rror: |undefined ref|multiple def|cannot find");
 
@@ -216,7 +217,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
         Sandbox sandbox =
                 HostTools.visibleIn(tools.sandbox()).reading(libc, headers).writing(work);
         // The second "sh" is the script's $0, and its arguments follow.
-        List<String> command = new ArrayList<>(List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
+        List<String> command = new ArrayList<>(
+                List.of("sh", "-c", script(), "sh", tools.prefix(), libc.toString(), headers.toString(), step));
         command.addAll(files);
         Subprocess.Result result =
                 new Subprocess(sandbox.wrap(command)).in(work).run(Directories.parent(work), STEP_TIMEOUT);
@@ -237,7 +239,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     private static BadInput compileError(String heading, List<String> lines) {
         List<String> errors = lines.stream().filter(ERROR.asPredicate()).toList();
         List<String> shown = errors.isEmpty() ? lines : errors;
-        return new BadInput(Stream.concat(Stream.of(heading), shown.stream().limit(ERROR_LINES)).toList());
+        return new BadInput(Stream.concat(Stream.of(heading), shown.stream().limit(ERROR_LINES))
+                .toList());
     }
 
     /** Returns the series' changes if this is the tree under test. A selftest may also come from another tree. */
@@ -291,7 +294,8 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
      */
     private void addLibraries(Path program, Path object, Cpio archive, Set<String> added) throws IOException {
         // Print the dynamic section (-d) and the program headers (-l), in wide lines (-W).
-        Subprocess.Result headers = setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
+        Subprocess.Result headers =
+                setup.toolchain().run(Directories.parent(object), "readelf", "-Wdl", object.toString());
         // readelf exits with 0 on a file that is cut short.
         if (!headers.succeeded() || headers.err().contains("Error:")) {
             throw new BadInput(object + ": is damaged, or no arm64 binary; " + headers.errorLine());

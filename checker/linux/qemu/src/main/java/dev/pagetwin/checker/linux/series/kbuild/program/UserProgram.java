@@ -44,6 +44,7 @@ public record UserProgram(
 
     /** An {@code #include "..."} with a relative path, which is the group. */
     private static final Pattern INCLUDE = Pattern.compile("#\\s*include\\s*\"([\\w.][\\w./+-]*\\.h)\"");
+
     private static final Pattern SCRIPT = Pattern.compile(".*\\.(sh|py|pl)");
     /** A word that sets an environment variable. */
     private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*=.*");
@@ -102,7 +103,9 @@ public record UserProgram(
         List<String> arguments = words.subList(1, words.size());
         // A selftest of the tree under test is not read here, since the series may be what adds it.
         boolean isSelftestOfTree = linux != null && file.startsWith(SELFTESTS);
-        String path = isSelftestOfTree ? linux + "/" + file : file.toAbsolutePath().normalize().toString();
+        String path = isSelftestOfTree
+                ? linux + "/" + file
+                : file.toAbsolutePath().normalize().toString();
         String firstBytes = isSelftestOfTree ? "" : readStart(file);
         if (firstBytes.startsWith(ELF_MAGIC)) {
             boolean isArm64 = firstBytes.length() > MACHINE_OFFSET && firstBytes.charAt(MACHINE_OFFSET) == AARCH64;
@@ -242,8 +245,7 @@ public record UserProgram(
 
     /** Whether a C file of the selftests is a program, and not a helper. */
     public static boolean hasMain(String path, String text) {
-        return path.endsWith(".c")
-                && MAIN.matcher(text).find();
+        return path.endsWith(".c") && MAIN.matcher(text).find();
     }
 
     /** Returns the program's variables, name and arguments, for reports. */
