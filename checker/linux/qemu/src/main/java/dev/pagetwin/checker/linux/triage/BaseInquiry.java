@@ -41,7 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A <i>sweep</i> runs one family of variants on the base, until one shows the bug or a budget is spent. Budgets are
  * in the unit of {@link Runner#cost()}. A program's <i>timing</i> is the delay of each race and the <i>fail-nth</i> of
  * each call, which says which of its allocations is made to fail. A <i>nearby program</i> differs by one edit, such as
- * an added call. A failure's <i>source</i> is the oracle, or check, that has found it.
+ * an added call. A failure's <i>source</i> is the oracle, or check, that has found it. Its <i>title</i> is a short
+ * description by which failures are matched. A failure is <i>sensitive</i> if it could be a security bug.
  *
  * <p>The judgement is {@link Known} if the base has the bug, {@link New} if the patch is to blame, and
  * {@link Unconfirmed} if the runs prove neither.
@@ -80,7 +81,7 @@ final class BaseInquiry {
     /** The features of the patched kernel. */
     private final Capabilities kernel;
 
-    /** The bugs that the base is known to have. The inquiry adds those that it confirms. */
+    /** The bugs that the base is known to have. The inquiry adds each bug that it sees on the base. */
     private final BaseKnowledge known;
 
     private final Stop stop;
@@ -132,11 +133,12 @@ final class BaseInquiry {
     }
 
     /**
-     * A crash that is known of the base may come only while the leak check repeats the calls. So this gives the base
-     * the full number of repetitions.
+     * The leak check repeats a program's calls many times, and a known crash of the base may need those repetitions. If
+     * the patched kernel has crashed in the leak check, this gives the base the full number of repetitions too.
      */
     private Optional<Judgement> tryMoreRepetitions() {
         Failure failure = finding.failure();
+        // Calls count from 1. A failure at call 0 belongs to no call of the program.
         boolean crashedInLeakCheck = failure.crashed() && failure.call() == 0 && readings != 0;
         if (!known.covers(finding) || !crashedInLeakCheck) {
             return Optional.empty();
@@ -152,8 +154,9 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the base fails on the same programs in another way. A crash there, or a failure of the same oracle that
-     * comes no later, excuses the patch. A failure of another oracle makes the kernels incomparable.
+     * Whether the base fails on the same programs in another way. The patch is not blamed if the base crashes, or if
+     * the same oracle finds a failure on the base at the same call or earlier. A failure of another oracle makes the
+     * kernels incomparable.
      */
     private Optional<Judgement> lookForOtherFailure() {
         Failure onBase = baseFailureExceptLeak(trimmed);
@@ -228,7 +231,7 @@ final class BaseInquiry {
 
     /**
      * Counts the values of fail-nth with which a kernel has the leak; 0 for any other failure. A patch that adds a
-     * leaking error path must not be excused by one that the base has.
+     * leaking error path is to blame even if the base already has another leaking error path.
      */
     private long countLeakingErrorPaths(Runner runner, Finding leak) {
         if (!isLeak()) {
@@ -245,6 +248,7 @@ final class BaseInquiry {
             // A disturbance adds a program, which could fill a cache. A few readings cannot tell that from a leak.
             return Optional.empty();
         }
+        // Each disturbance runs another program first, which shifts the time and the free page frames.
         Stream<Finding> variants = Disturbance.SWEEP.stream().map(disturbance -> disturbance.applyTo(trimmed));
         Finding disturbed = boundedSweep(
                 Question.OTHER_FRAMES, Timing.BUDGET, variants, variant -> variant.failsAlikeOn(base, readings));
@@ -252,8 +256,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the base has the failure with other settings for swap or reclaim. Only asked for a bug that it is known
-     * to have.
+     * Whether the base has the failure with other settings for swap or reclaim. This is asked only if the failure
+     * matches a known bug of the base.
      */
     private Optional<Judgement> tryOtherSettings() {
         if (!known.covers(finding)) {
@@ -273,7 +277,9 @@ final class BaseInquiry {
 
     /** Whether the kernel has all features that a program needs, and the specification defines all its calls. */
     private boolean canRunUnchanged(Program program) {
-        return kernel.lacks(program) == null && program.equals(program.defined());
+        boolean hasAllFeatures = kernel.lacks(program) == null;
+        // defined() returns the program without the calls whose behaviour is undefined.
+        return hasAllFeatures && program.equals(program.defined());
     }
 
     /** Variants of the program's setup, each with one setting for swap or reclaim changed. */
@@ -309,7 +315,8 @@ final class BaseInquiry {
      */
     private Judgement tryNearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
-            // The call runs in a thread and on a page of its own, so no other call can change its result.
+            // A broken promise is a system call that does not behave as documented. That call runs in a thread and on a
+            // page of its own, so no other call can change its result.
             return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }
         Finding failingOnBase = boundedSweep(
@@ -322,7 +329,8 @@ final class BaseInquiry {
         if (!ruledOut
                 && known.isConfirmed(finding)
                 && finding.failure().source().inKernel()) {
-            // The base has a crash with this title, and the sweep was too weak to show that this is another one.
+            // The base has a crash with this title, and the sweep was not thorough enough to show that this failure is
+            // a different bug.
             return new Unconfirmed(finding, Reason.NEW_PATH_TO_KNOWN_CRASH);
         }
         // If only the timing of the nearby programs is left to rule out, vary that too.
@@ -332,7 +340,7 @@ final class BaseInquiry {
                         != null) {
             return new Unconfirmed(finding, Reason.BASE_FAILS_NEARBY);
         }
-        return new New(finding, isCleared());
+        return new New(finding, /* baseCleared= */ isCleared());
     }
 
     /** The nearby programs, each as a variant of the finding. They may borrow calls from the base's known failures. */
@@ -368,7 +376,10 @@ final class BaseInquiry {
         return timingIsRuledOut && sweepFinished(Question.NEARBY_PROGRAMS);
     }
 
-    /** Whether the timing sweeps were complete. They vary only the last program, so there must be no earlier one. */
+    /**
+     * Whether the timing sweeps were complete. They vary only the last program, so the finding must have no earlier
+     * programs.
+     */
     private boolean allTimingsWereSwept() {
         return isWorthClearing()
                 && trimmed.earlier().isEmpty()
@@ -383,8 +394,9 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the base has the bug in a nearby program with a slightly shifted timing. A program that fails there with
-     * the recorded timing does not count: the previous sweep has found that to be another bug.
+     * Whether the base has the bug in a nearby program with a slightly shifted timing. A nearby program does not count
+     * if it also fails on the base with its original timing. The previous sweep has run that program, and found its
+     * failure to be a different bug.
      */
     private boolean baseHasBugWhenRetimed(Finding nearby) {
         return Timing.nearest(base, nearby).stream().anyMatch(retimed -> baseHasBugIn(retimed.program()))
@@ -431,8 +443,8 @@ final class BaseInquiry {
      * Whether the base's failure in a nearby program is the same bug as the patched kernel's.
      *
      * <p>The same title is not enough: an added call may trigger an old bug all by itself, which must not excuse a new
-     * one. So the base must also need each step that the patched kernel needs. The title of a crash names a function
-     * and says more, so there it is enough if the base needs most of those steps.
+     * bug. So the base must also need each step that the patched kernel needs. The title of a crash names a function,
+     * and so is stronger evidence. For a crash it is enough if the base needs most of those steps.
      */
     private boolean isSameBugOnBase(Program nearby) {
         if (!failsWith(base, nearby)
@@ -462,7 +474,9 @@ final class BaseInquiry {
     /** Whether a kernel has a failure with this title, at any call of a program. */
     private boolean failsWith(Runner runner, Program program) {
         Finding variant = trimmed.with(program);
-        return variant.in(variant.runOn(runner, readings)) != null;
+        Outcome outcome = variant.runOn(runner, readings);
+        // in() looks for the finding's failure in the outcome, and returns null if it is not there.
+        return variant.in(outcome) != null;
     }
 
     /** Runs a {@link #sweep}, and stops it when the budget is spent. */
@@ -482,18 +496,19 @@ final class BaseInquiry {
                 Noise.decide(variants, variant -> Noise.Sighting.of(shows.test(variant)), stop);
         // Noise calls a difference between the kernels "real" if no variant has shown the bug on the base.
         boolean foundNothing = decision.isReal();
-        // A sweep that had no variants is not logged.
+        // answered() is the number of variants that were tried. A sweep that had no variants is not logged.
         if (foundNothing && base.cost() >= limit) {
             attempts.add(new Attempt.OnBase(question, decision.answered(), Answer.UNFINISHED));
         } else if (decision.answered() > 0 || !foundNothing) {
             attempts.add(Attempt.OnBase.of(question, decision));
         }
+        // The witness is the variant that has shown the bug.
         return decision.witness();
     }
 
     /** Logs a question that was answered without a sweep, and so has tried no variants. */
     private void logAttempt(Question question, Answer answer) {
-        attempts.add(new Attempt.OnBase(question, 0, answer));
+        attempts.add(new Attempt.OnBase(question, /* variants= */ 0, answer));
     }
 
     /** Runs programs on the base, and returns their first failure unless that is a leak; else null. */
@@ -508,8 +523,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether the failures of a run include the expected leak with the same amount, or one that explains the expected
-     * failure.
+     * Whether the failures of a run include the expected leak with the same amount, or, for any other kind of failure,
+     * a failure that {@link #explains} it.
      */
     private boolean containsFailure(List<Failure> failures, Failure expected) {
         if (isLeak()) {
@@ -519,8 +534,8 @@ final class BaseInquiry {
     }
 
     /**
-     * Whether a failure of the base accounts for one of the patched kernel: the same oracle has found it, at the same
-     * call or earlier. A wrong value without a crash does not account for one with a crash.
+     * Whether a failure of the base accounts for a failure of the patched kernel. The same oracle must have found both,
+     * and the base must fail at the same call or earlier. If the patched kernel has crashed, the base must crash too.
      */
     private static boolean explains(Failure onBase, Failure withPatch) {
         return onBase.source() == withPatch.source()

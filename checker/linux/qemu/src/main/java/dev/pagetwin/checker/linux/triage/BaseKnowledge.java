@@ -16,7 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * What a {@link Judge} knows of the base, the kernel without the patch: its features, and its bugs. A bug is
- * <i>listed</i> if the baseline file has it, and <i>confirmed</i> if the judge has seen it on the base.
+ * <i>listed</i> if the baseline file has it, and <i>confirmed</i> if the judge has seen it on the base. A bug's
+ * {@link Signature} is the <i>title</i> of its failure with its <i>prerequisites</i>, the features that a program must
+ * use to trigger it.
  */
 final class BaseKnowledge {
     private final List<Signature> baseline;
@@ -41,10 +43,11 @@ final class BaseKnowledge {
      */
     boolean lacksACall(Runner base, Finding finding) {
         Capabilities ofBase = features(base);
+        // lacks() names a feature that the program needs and the kernel does not have, or returns null.
         return finding.programs().stream().anyMatch(program -> ofBase.lacks(program) != null);
     }
 
-    /** The features of the base, which is probed at the first call. */
+    /** Returns the features of the base. The first call finds them by running test programs on it. */
     private Capabilities features(Runner base) {
         Capabilities probed = features;
         if (probed == null) {

@@ -15,12 +15,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Collects the failures of a search, and groups them into {@link Bug}s. Not thread-safe.
  *
  * <p>A full triage by the {@link Judge} is slow, and a broken kernel fails many programs in the same way. So
- * {@link #add(Finding)} takes the shortcuts first: it drops a cache that only filled, accepts a failure that is plainly
- * known, and only counts one that looks like a new bug that it has already.
+ * {@link #add(Finding)} takes the shortcuts first. It drops a leak that turns out to be a cache filling up, and accepts
+ * a failure that is plainly known. If a failure has the title of a new bug that was already judged, it only raises that
+ * bug's count. A <i>raw</i> finding is a failure whose program is not shrunk yet.
  */
 public final class Bugs {
     /**
-     * How many wrong values with one title are shrunk before further ones are only counted. Other failures get one try.
+     * How many failures with the same title are shrunk, if the failure is a wrong value. After that they are only
+     * counted. For any other kind of failure, only the first is shrunk.
      */
     private static final int SHRINKS_PER_NEW_FAILURE = 2;
 
@@ -28,7 +30,10 @@ public final class Bugs {
     private final Listener listener;
 
     private final List<Bug> bugs = new ArrayList<>();
-    /** The signatures for which {@link #mayBeAnotherBug} has granted an extra triage. Each gets only one. */
+    /**
+     * The signatures for which {@link #mayBeAnotherBug} has granted an extra triage. No signature gets a second extra
+     * triage.
+     */
     private final Set<Signature> retriedSignatures = new HashSet<>();
 
     /** Follows the work on failures. */
@@ -52,8 +57,8 @@ public final class Bugs {
     }
 
     /**
-     * Adds the failures of one run, up to the first that is not known. One leak often raises several counters, so the
-     * further ones would add nothing.
+     * Adds the failures of one run, up to the first failure that is not a known bug. One leak often raises several
+     * counters, so the later failures would add nothing.
      *
      * @param before the programs that ran before this one
      * @return the bug of the last failure that was added, or null if there is none
@@ -105,9 +110,11 @@ public final class Bugs {
     }
 
     /**
-     * Whether a failure deserves its own triage, although new bugs with its title exist. Its program must lack a
-     * prerequisite of each of them. Also, merging must risk hiding it: either a baseline accepts all those bugs or is
-     * likely to, or the program tests a {@link Promise}, each of whose cases can be a separate bug.
+     * Whether a failure deserves its own triage, although new bugs with its title exist. Two things must hold. First,
+     * none of those bugs covers the failure: each needs a prerequisite (a feature) that the failing program does not
+     * use. Second, merging could hide a real bug. That is so if a baseline file accepts all those bugs or is likely to.
+     * It is also so if the program tests a {@link Promise}, a documented behaviour of a system call, since each of its
+     * cases can be a separate bug.
      */
     private boolean mayBeAnotherBug(Finding raw, List<Bug> sameTitle) {
         boolean mayBeAccepted = sameTitle.stream()
@@ -125,7 +132,7 @@ public final class Bugs {
                 return seenAgain(old);
             }
         }
-        Bug bug = new Bug(signature, judgement, 1, judge.harmsBase(judgement.finding()), result.attempts());
+        Bug bug = new Bug(signature, judgement, /* count= */ 1, judge.harmsBase(judgement.finding()), result.attempts());
         bugs.add(bug);
         listener.found(bug);
         return bug;

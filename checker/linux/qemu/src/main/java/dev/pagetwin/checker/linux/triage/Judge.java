@@ -31,8 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Decides whether a patch is to blame for a failure. The <i>base</i> is the kernel without the patch, and the
  * <i>baseline</i> is a file that lists known bugs. A {@link Finding} is a failure with the programs that cause it, and
- * a <i>raw</i> one is not shrunk yet. A program's <i>timing</i> is the delays of its races, and which allocations are
- * made to fail. The steps are:
+ * a <i>raw</i> finding is not shrunk yet. Failures are matched by their <i>title</i>, a short description. A program's
+ * <i>timing</i> is the delays of its races, and which allocations are made to fail. The steps are:
  *
  * <ol>
  *   <li>Repeat the failure from the initial state. If it does not repeat, it is unconfirmed, unless it is a known bug.
@@ -72,7 +72,7 @@ public final class Judge {
     /** The instructions of the patched kernel that come from the patch; empty if they are not known. */
     private final BitSet changedCode;
 
-    /** The bugs that the baseline lists, and those that the base has shown so far. */
+    /** The bugs that the baseline lists, and the bugs that the base has shown so far. */
     private final BaseKnowledge known;
 
     private final Stop stop;
@@ -125,7 +125,8 @@ public final class Judge {
     }
 
     /**
-     * Notes a failure that a search has seen on the base. Failures with its title then get more variants tried there.
+     * Notes a failure that a search has seen on the base. If the patched kernel later fails with the same title, the
+     * judge tries more variants on the base.
      */
     public void failsOnBase(Finding finding) {
         known.addExample(finding);
@@ -197,16 +198,17 @@ public final class Judge {
                 .anyMatch(attempt -> attempt instanceof Attempt.OnBase asked
                         && asked.question() == Question.OTHER_TIMING
                         && asked.answer() != Answer.FAILS);
-        // Unless the inquiry has swept all timings, it is still open whether one of them harms the base.
-        if ((!sweptTimings || stop.requested()) && !(judgement instanceof Known)) {
+        // Unless the inquiry has tried all timings without being interrupted, some timing may still harm the base.
+        boolean harmIsOpen = !sweptTimings || stop.requested();
+        if (harmIsOpen && !(judgement instanceof Known)) {
             checkOtherTimingsForHarm(judgement.finding());
         }
         return new TriageResult(judgement, log);
     }
 
     /**
-     * Runs the timings that a replay would try on the base, and notes if one shows a possible security bug. After an
-     * interrupt, assumes that one does.
+     * Runs the timings that a replay would try on the base, and notes if any timing shows a possible security bug.
+     * After an interrupt there is no time to check, so the finding is noted as harmful.
      */
     private void checkOtherTimingsForHarm(Finding finding) {
         Runner unpatched = base;
@@ -226,7 +228,7 @@ public final class Judge {
         if (raw.failure().isRelativeToBase() && unpatched != null) {
             return new Regressions(tested, unpatched, kernel, stop).judge(raw, shrink, log);
         }
-        Finding found = repeated(raw);
+        Finding found = tryToRepeat(raw);
         log.add(new Attempt.Repeat(found != null));
         if (found == null) {
             return known.covers(raw)
@@ -242,7 +244,8 @@ public final class Judge {
             if (found.equals(untimed) || slabCacheGrowth(found) != CacheGrowth.CONTINUES) {
                 return new Known(judgement.finding(), Rule.BOUNDED_CACHE);
             }
-            // The shrunk program only fills the cache, but the original one really leaks from it. Judge that one.
+            // The shrunk program only fills the cache, but the original program really leaks from it. So judge the
+            // original program, without shrinking.
             judgement = compareWithKnownBugs(found, /* shrink= */ false, log);
         }
         // Work that was cut short may have stopped before it showed the bug to be a known one.
@@ -251,8 +254,11 @@ public final class Judge {
                 : judgement;
     }
 
-    /** The failure in a new run, without the earlier programs if it needs none. Null if it does not repeat. */
-    private @Nullable Finding repeated(Finding raw) {
+    /**
+     * Runs the failing program again: first alone, and if that passes, after the programs that preceded it. Returns the
+     * repeated finding, or null if the failure does not repeat.
+     */
+    private @Nullable Finding tryToRepeat(Finding raw) {
         Finding alone = raw.alone().repeatedOn(tested);
         if (alone != null || raw.earlier().isEmpty()) {
             return alone;
@@ -353,6 +359,7 @@ public final class Judge {
         if (stop.requested()) {
             return new Unconfirmed(finding, Reason.INTERRUPTED);
         }
+        // cut() drops the calls after the failure.
         if (known.covers(finding) && !runsPatch(unpatched, finding.cut())) {
             known.confirm(Signature.of(finding.failure()));
             return new Known(finding, Rule.NO_CHANGED_CODE);
@@ -373,7 +380,8 @@ public final class Judge {
     }
 
     /**
-     * Whether the programs run an added line, or on the base a deleted one. True if the changed lines are not known.
+     * Whether the programs run an added line on the patched kernel, or a deleted line on the base. True if the changed
+     * lines are not known.
      */
     private boolean runsPatch(Runner unpatched, Finding finding) {
         if (changedCode.isEmpty() || executes(tested, finding, changedCode)) {
@@ -383,7 +391,10 @@ public final class Judge {
         return !deletedCode.isEmpty() && executes(unpatched, finding, deletedCode);
     }
 
-    /** Whether the programs, or the read of a leak counter that crashes after them, execute any of this code. */
+    /**
+     * Whether the programs execute any of this code. If the kernel crashes later, while a leak counter is read, the
+     * code of that read counts too.
+     */
     private static boolean executes(Runner runner, Finding finding, BitSet code) {
         if (runner.coverageOf(finding.programs()).intersects(code)) {
             return true;

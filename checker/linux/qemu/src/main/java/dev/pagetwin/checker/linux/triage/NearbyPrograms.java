@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 
 /**
  * Lists the programs that differ from a given one by one edit: a call is dropped, narrowed to half of its range, moved
- * or added. {@link BaseInquiry} runs them on the kernel without the patch, to see whether that has the same bug close
- * by. Calls that race form one step, and are dropped or moved together.
+ * or added. {@link BaseInquiry} runs them on the kernel without the patch, to see whether that kernel shows the same
+ * bug in a similar program. Calls that race form one step, and are dropped or moved together.
  */
 final class NearbyPrograms {
     /** The value that an added call stores. Shrunk programs store 1. */
@@ -51,6 +51,7 @@ final class NearbyPrograms {
                 .flatMap(edit -> edit.get().stream())
                 .distinct()
                 .filter(edited -> !edited.calls().isEmpty() && !edited.equals(program))
+                // Keep a program only if the kernel lacks no feature for it, and none of its calls is undefined.
                 .filter(edited -> kernel.lacks(edited) == null && edited.equals(edited.defined()));
     }
 
@@ -65,8 +66,9 @@ final class NearbyPrograms {
     }
 
     /**
-     * The programs in which one call gets only the first or the second half of its range. A patch can make a call work
-     * on its range in parts, which the base does only when it is given one part.
+     * The programs in which one call gets only the first or the second half of its range. A patch may make a call
+     * process its range piece by piece. The unpatched kernel then reaches the same state only if the call is given a
+     * single piece.
      */
     private List<Program> narrowed() {
         List<Program> programs = new ArrayList<>();
@@ -110,6 +112,7 @@ final class NearbyPrograms {
         for (int position = steps.size(); position >= 0; position--) {
             for (Range pages : pagesAround(position)) {
                 Call placed = place(call, pages);
+                // Enlarge the program's address space if the call needs that.
                 int size = Math.max(
                         program.setup().get(Arg.PAGES), placed.destination().end());
                 if (size <= Arg.PAGES.max()) {
@@ -134,8 +137,9 @@ final class NearbyPrograms {
     }
 
     /**
-     * Adapts a call to this program and to some pages. It does not race, a fork creates an unused process, and a move
-     * goes beyond all other pages. Arguments that the call does not take are ignored.
+     * Adapts a call to this program and to a range of pages. The adapted call does not race. If it is a fork, it
+     * creates a process that the program does not use yet. If it is a move, its destination lies beyond all other
+     * pages. Arguments that the call does not take are ignored.
      */
     private Call place(Call call, Range pages) {
         boolean forks = program.calls().stream().anyMatch(other -> other.type() == CallType.FORK);

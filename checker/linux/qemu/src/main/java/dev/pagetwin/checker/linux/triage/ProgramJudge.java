@@ -31,12 +31,15 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     public static final int STARTS = 5;
 
     /**
-     * At how many start times a failure of the kernel must show. A correct kernel never has one, so it only needs to
-     * repeat.
+     * At how many start times a failure of the kernel must show. A correct kernel never fails, so it is enough that the
+     * failure repeats once.
      */
     private static final int STARTS_OF_KERNEL_FAILURE = 2;
 
-    /** Runs the program. See {@link ProgramMonitor#run}. */
+    /**
+     * Runs the program at start time number {@code start}, with a leak check if {@code leaks} is set. See
+     * {@link ProgramMonitor#run}.
+     */
     @FunctionalInterface
     public interface Kernel {
         Execution run(int start, boolean leaks);
@@ -59,14 +62,14 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
      *
      * @param name identifies the problem, and is the same in each run
      * @param text the full description
-     * @param failure the kernel's, or null if it is the program that complains
+     * @param failure the kernel's failure, or null if the problem is a complaint of the program
      */
     public record Problem(
             String name, String text, @Nullable Failure failure, Blame blame) {}
 
     /** Runs the program, and decides who is to blame for each of its problems. {@code base} is null without a patch. */
     public static ProgramJudge of(Kernel tested, @Nullable Kernel base) {
-        Execution run = tested.run(0, /* leaks= */ true);
+        Execution run = tested.run(/* start= */ 0, /* leaks= */ true);
         // If the program ended and the kernel failed, the failure may have needed the repetitions of the leak check.
         boolean leaks = run.hasEnded() && !run.failures().isEmpty();
         Runs patched = new Runs(tested, leaks, new ArrayList<>(List.of(run)));
@@ -78,17 +81,19 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
         for (Failure failure : run.failures()) {
             Predicate<Execution> shows = other -> other.failures().stream()
                     .anyMatch(found -> found.sameAs(failure) && found.amount() >= failure.amount());
-            Blame blame = blame(patched, unpatched, shows, base == null ? 1 : STARTS_OF_KERNEL_FAILURE);
+            int requiredRepeats = base == null ? 1 : STARTS_OF_KERNEL_FAILURE;
+            Blame blame = blame(patched, unpatched, shows, requiredRepeats);
             problems.add(new Problem(failure.title(), failure.text(), failure, blame));
         }
-        // The run that tells which cases should pass: the base's, if that has finished.
+        // The reference tells which test cases should pass. It is the output on the base, if the program has finished
+        // there.
         TestOutput reference = TestOutput.of(onBase == null || !onBase.hasEnded() ? run : onBase);
         Map<Execution, Map<String, String>> complaintsByRun = new IdentityHashMap<>();
         complaints(run, reference).forEach((name, text) -> {
             Predicate<Execution> shows = other -> complaintsByRun
                     .computeIfAbsent(other, key -> complaints(other, reference))
                     .containsKey(name);
-            problems.add(new Problem(name, text, null, blame(patched, unpatched, shows, STARTS)));
+            problems.add(new Problem(name, text, /* failure= */ null, blame(patched, unpatched, shows, STARTS)));
         });
         return new ProgramJudge(run, onBase, problems);
     }
@@ -107,7 +112,7 @@ public record ProgramJudge(Execution run, @Nullable Execution onBase, List<Probl
     }
 
     /**
-     * Decides whose a problem is.
+     * Decides whether the patch, the base or chance is to blame for a problem.
      *
      * @param shows whether a run has the problem
      * @param repeats at how many start times the patched kernel must have it

@@ -83,7 +83,10 @@ public final class Bisection {
                 .findFirst();
     }
 
-    /** Returns the guilty patch if the tests have found it. Otherwise it names the remaining range and its suspects. */
+    /**
+     * Returns the guilty patch if the tests have found it. Otherwise the result names the remaining range and its
+     * suspects. A {@link Culprit} counts patches from 0, hence the subtractions of 1.
+     */
     public Culprit culprit() {
         if (bad == good + 1) {
             return new Culprit(bad - 1, name(bad));

@@ -52,7 +52,7 @@ final class MailThread {
         for (List<Integer> positions : groupIntoThreads(mails)) {
             MailThread thread =
                     new MailThread(positions.stream().map(mails::get).toList());
-            List<PatchMail> latest = thread.latest(candidates);
+            List<PatchMail> latest = thread.latestVersions(candidates);
 
             // Reorder the chosen patches among their own positions. If the input has 2/2 at position 4 and 1/2 at
             // position 7, then 1/2 goes to position 4 and 2/2 to position 7.
@@ -67,7 +67,7 @@ final class MailThread {
             }
             // A single mail such as 3/5 was picked on purpose, so its siblings are not missing.
             if (positions.size() > 1) {
-                thread.missing().forEach(number -> notes.add(Notes.Kind.MISSING, number));
+                thread.missingNumbers().forEach(number -> notes.add(Notes.Kind.MISSING, number));
             }
         }
         return List.copyOf(patchByPosition.values());
@@ -115,8 +115,8 @@ final class MailThread {
                 .toList();
     }
 
-    /** Goes through this thread's patches by date, and returns those that no later one replaces. */
-    private List<PatchMail> latest(List<PatchMail> candidates) {
+    /** Goes through this thread's patches by date, and returns the latest version of each patch. */
+    private List<PatchMail> latestVersions(List<PatchMail> candidates) {
         List<PatchMail> withDiff = mails.stream().filter(candidates::contains).toList();
         // A diff in a reply is a reviewer's suggestion, unless it is all there is.
         boolean onlyReplies = withDiff.stream().allMatch(mail -> mail.subject().isReply());
@@ -126,7 +126,8 @@ final class MailThread {
                 .collect(Collectors.toCollection(ArrayList::new));
         while (!pending.isEmpty()) {
             SubjectLine first = pending.get(0).subject();
-            if (first.total() <= 1) {
+            boolean isSinglePatch = first.total() <= 1;
+            if (isSinglePatch) {
                 takeSingle(pending.remove(0));
             } else {
                 List<PatchMail> revision = pending.stream()
@@ -142,7 +143,7 @@ final class MailThread {
     /**
      * Adds the numbered patches of one revision. A new posting of the series replaces all earlier patches. It is
      * recognised by being complete, having a cover letter, or having another total. Otherwise the author has resent
-     * only some patches, which replace those with the same numbers.
+     * only some patches, and each replaces the earlier patch with the same number.
      */
     private void takeNumbered(SubjectLine first, List<PatchMail> revision) {
         boolean hasEveryNumber = IntStream.rangeClosed(1, first.total())
@@ -196,7 +197,7 @@ final class MailThread {
     }
 
     /** Returns the numbers, such as 2/5, that the chosen patches lack. */
-    private List<String> missing() {
+    private List<String> missingNumbers() {
         int total = chosen.values().stream()
                 .mapToInt(mail -> mail.subject().total())
                 .max()

@@ -36,7 +36,10 @@ public record OrderingChange(String path, String primitive) {
             "_*(test_and_set_bit_lock|clear_bit_unlock)",
             "rcu_assign_pointer|rcu_dereference(_raw|_check|_bh|_sched)?"));
 
-    /** A statement, without its comments and layout. Its depth tells if it has become conditional. */
+    /**
+     * A statement, without its comments and layout. The nesting depth is kept, so that a statement counts as changed
+     * when it moves into an {@code if}.
+     */
     private record Statement(List<String> words, int depth) {
         /** Returns the ordering macros that this statement calls, and the ordering instructions that it has. */
         Set<String> primitives() {
@@ -102,7 +105,9 @@ public record OrderingChange(String path, String primitive) {
         return statements;
     }
 
-    /** Returns the statements that only one version has, and those that another statement has moved across. */
+    /**
+     * Returns the added and the deleted statements, and also each statement that another statement has moved across.
+     */
     private static Set<Statement> changedOrCrossed(List<Statement> oldStatements, List<Statement> newStatements) {
         Set<Statement> changed = difference(oldStatements, newStatements);
         List<Statement> keptBefore = oldStatements.stream()

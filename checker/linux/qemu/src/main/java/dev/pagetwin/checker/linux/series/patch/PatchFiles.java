@@ -32,6 +32,7 @@ record PatchFiles(Git git, Notes notes) {
 
     private static final String GZIP_MAGIC = "\u001f\u008b";
     private static final int MAX_UNPACKED_MEGABYTES = 128;
+    private static final int BYTES_PER_MEGABYTE = 1024 * 1024;
 
     /**
      * Reads a file, a maildir, a quilt series or a directory of patches.
@@ -68,7 +69,8 @@ record PatchFiles(Git git, Notes notes) {
                 ? listedIn(quilt)
                 : entries.stream().filter(PatchFiles::mayBePatch).toList();
         for (Path entry : entries) {
-            if (!entry.equals(quilt) && files.stream().noneMatch(file -> file.startsWith(entry))) {
+            boolean isUsed = entry.equals(quilt) || files.stream().anyMatch(file -> file.startsWith(entry));
+            if (!isUsed) {
                 notes.add(Notes.Kind.LEFT_OUT, Directories.name(entry) + (Files.isDirectory(entry) ? "/" : ""));
             }
         }
@@ -91,6 +93,7 @@ record PatchFiles(Git git, Notes notes) {
         Comparator<Path> byPaddedName = Comparator.comparing(file -> DIGITS.matcher(Directories.name(file))
                 .replaceAll(digits -> "0".repeat(LONGEST_NAME - digits.group().length()) + digits.group()));
         try (Stream<Path> entries = Files.list(directory)) {
+            // The first sort decides between names that are equal after padding, such as 01.patch and 1.patch.
             return entries.sorted().sorted(byPaddedName).toList();
         }
     }
@@ -101,6 +104,7 @@ record PatchFiles(Git git, Notes notes) {
         List<String> lines =
                 Git.utf8(Files.readString(quilt, ISO_8859_1)).lines().toList();
         for (int i = 0; i < lines.size(); i++) {
+            // Strip a comment from # to the end of the line, and then a trailing -p1.
             String name = lines.get(i).replaceFirst("(^|\\s)#.*", "").strip().replaceFirst("\\s+-p1$", "");
             if (name.isEmpty()) {
                 continue;
@@ -130,7 +134,7 @@ record PatchFiles(Git git, Notes notes) {
 
     private static String gunzip(String name, byte[] bytes) {
         try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-            byte[] text = in.readNBytes(MAX_UNPACKED_MEGABYTES << 20);
+            byte[] text = in.readNBytes(MAX_UNPACKED_MEGABYTES * BYTES_PER_MEGABYTE);
             if (in.read() >= 0) {
                 throw new BadInput(
                         name + ": has more than " + MAX_UNPACKED_MEGABYTES + " MB, which is too large for a series");

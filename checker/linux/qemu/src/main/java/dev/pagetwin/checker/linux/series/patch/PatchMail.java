@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  *
  * @param id the Message-ID, or empty
  * @param references the ids of the mails above it in its thread; the last is its parent
- * @param baseCommit what its {@code base-commit} line says, or empty
+ * @param baseCommit the commit ID in the mail's {@code base-commit} line, or empty
  * @param diff the text after the commit message
  * @param diffLine the line of the input at which {@code diff} starts; 0 if the mail's encoding hides that
  */
@@ -55,7 +55,13 @@ record PatchMail(
                 MAIL_START.matcher(text).lookingAt() && !header(text, "Subject").isEmpty();
         if (!isMail) {
             return List.of(new PatchMail(
-                    SubjectLine.untagged(name), "", List.of(), Instant.EPOCH, firstMatch(BASE_COMMIT, text), text, 1));
+                    SubjectLine.untagged(name),
+                    /* id= */ "",
+                    /* references= */ List.of(),
+                    Instant.EPOCH,
+                    firstMatch(BASE_COMMIT, text),
+                    /* diff= */ text,
+                    /* diffLine= */ 1));
         }
         Path directory = Files.createTempDirectory(git.scratch(), "mails");
         git.output(name, text, "mailsplit", "-b", "--mboxrd", "--keep-cr", "-o" + directory);
@@ -118,7 +124,9 @@ record PatchMail(
     /** Returns the value of a mail's header with its continuation lines, or an empty string. */
     private static String header(String mail, String name) {
         int end = mail.indexOf("\n\n");
+        // The headers end at the first empty line. Join each header with its indented continuation lines.
         String unfolded = (end < 0 ? mail : mail.substring(0, end)).replaceAll("\n?[ \t]+", " ");
+        // Match the rest of the line after "name:", ignoring case.
         return firstMatch(Pattern.compile("(?imd)(?<=^" + name + ":).*"), unfolded)
                 .strip();
     }
@@ -127,8 +135,8 @@ record PatchMail(
     private static Instant date(String header) {
         String date = firstMatch(DATE, header);
         try {
-            return DateTimeFormatter.RFC_1123_DATE_TIME.parse(
-                    date.matches(".*[+-]\\d+") ? date : date + " GMT", Instant::from);
+            boolean hasTimeZone = date.matches(".*[+-]\\d+");
+            return DateTimeFormatter.RFC_1123_DATE_TIME.parse(hasTimeZone ? date : date + " GMT", Instant::from);
         } catch (DateTimeParseException e) {
             return Instant.EPOCH;
         }
@@ -147,7 +155,10 @@ record PatchMail(
         return Diff.occursIn(diff);
     }
 
-    /** Returns 1 if this mail replies to the other, 2 if it replies to a reply, and so on; 0 if it is not below it. */
+    /**
+     * Returns 1 if this mail replies to the other, 2 if it replies to a reply, and so on; 0 if {@code other} is no
+     * ancestor of this mail.
+     */
     int distanceFrom(PatchMail other) {
         return references.contains(other.id) ? references.size() - references.lastIndexOf(other.id) : 0;
     }

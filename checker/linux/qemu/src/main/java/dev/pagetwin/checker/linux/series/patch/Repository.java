@@ -40,13 +40,15 @@ final class Repository {
 
     /** Adds the staged and unstaged changes and the new source files as one patch, if there are any. */
     void uncommitted(Versions versions) throws IOException {
-        if (!git.run("", "rev-parse", "--verify", "HEAD").succeeded()) {
+        boolean hasCommits = git.run(/* input= */ "", "rev-parse", "--verify", "HEAD").succeeded();
+        if (!hasCommits) {
             return;
         }
         Map<String, Overlay.Entry> base = filesThatDiffer("HEAD");
         Path tree = git.directory();
         for (String path : Git.fields(git.output(name, "", "ls-files", "-z", "--others", "--exclude-standard"))) {
-            // An untracked source file is new, so the base lacks it.
+            // An untracked source file is new, so the base lacks it. Skip files that a build has generated, and files
+            // whose top-level directory holds no sources.
             if (SOURCE.matcher(path).matches()
                     && TreeFiles.isSource(tree.resolve(path.split("/")[0]))
                     && !TreeFiles.isOutput(path, file -> Files.exists(tree.resolve(file)))) {
@@ -64,7 +66,7 @@ final class Repository {
     }
 
     /**
-     * Adds each commit of the range as a patch. A merge counts as one.
+     * Adds each commit of the range as a patch. A merge counts as a single patch.
      *
      * @throws BadInput if the range is empty or unknown
      */
@@ -73,6 +75,7 @@ final class Repository {
         if (commits.isEmpty()) {
             throw new BadInput(name + ": has no commits; give a range such as HEAD~3..HEAD");
         }
+        // The base is the parent of the first commit.
         String start = commits.get(0).id() + "^";
         Map<String, Overlay.Entry> base = filesThatDiffer(start);
         // A file that the range adds may be on disk but untracked, which the comparison with the disk does not show.

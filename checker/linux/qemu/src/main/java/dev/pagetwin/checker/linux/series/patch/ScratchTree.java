@@ -49,7 +49,7 @@ final class ScratchTree {
     private final Path tree;
     /** The temporary directory, which holds {@link #copy} and the files of the tools. */
     private final Path scratch;
-    /** The directory with the copies. */
+    /** The directory with the copied files, in which the diffs are applied. */
     private final Path copy;
     /** Collects the ways in which a diff was not applied just as it was given. */
     private final Notes notes;
@@ -84,6 +84,7 @@ final class ScratchTree {
         for (Path path : paths) {
             fetch(path);
         }
+        // Strays are skipped lines outside the hunks that might be lost changes.
         diff.strays().forEach(line -> notes.add(Notes.Kind.IGNORED, line));
         List<String> failures = diff.binary() ? gitApply(diff) : gnuPatch(diff);
         if (!failures.isEmpty()) {
@@ -148,7 +149,7 @@ final class ScratchTree {
         return files;
     }
 
-    /** Applies a binary diff, which GNU patch cannot, and returns the errors. */
+    /** Applies a binary diff with git, since GNU patch cannot apply it, and returns the errors. */
     private List<String> gitApply(Diff diff) throws IOException {
         Subprocess.Result result = new Git(copy, scratch).run(diff.text(), "apply", "--whitespace=nowarn", "--reject");
         return result.succeeded() ? List.of() : Git.errors(result);

@@ -19,10 +19,10 @@ import java.util.stream.IntStream;
  */
 public record Series(
         String description, Overlay base, List<Patch> patches, List<FileChange> changes, List<String> notes) {
-    /** The sign of the change in a line's number of occurrences, when a patch adds it. */
+    /** For {@link #originsOfLine}: a patch has added a line if the file has more copies of that line afterwards. */
     private static final int ADDED = 1;
 
-    /** The same sign when a patch deletes it. */
+    /** For {@link #originsOfLine}: a patch has deleted a line if the file has fewer copies of that line afterwards. */
     private static final int DELETED = -1;
 
     public Series(String description, Overlay base, List<Patch> patches, List<FileChange> changes) {
@@ -40,7 +40,10 @@ public record Series(
         }
     }
 
-    /** A changed range, as {@code diff -U0} counts: lines from 1, and an empty side starts at the line before it. */
+    /**
+     * A changed range, as {@code diff -U0} counts: lines count from 1. If a count is 0, its start is the line before
+     * the insertion or deletion.
+     */
     public record Hunk(int oldStart, int oldCount, int newStart, int newCount) {
         /** The first deleted line, or the line after an insertion. */
         public int oldFirst() {
@@ -66,9 +69,9 @@ public record Series(
     }
 
     /**
-     * Finds the patches that may have made some changes of a hunk, and returns their numbers, from 1. It compares
-     * texts: a patch counts if it adds a line equal to one of the given lines, or deletes a line equal to one of the
-     * hunk's old lines. A line that was only moved may come from any patch to the file.
+     * Finds the patches that may have made some changes of a hunk, and returns their numbers, from 1. The text of the
+     * lines is compared. A patch counts if it adds a line with the text of a given line, or if it deletes a line with
+     * the text of an old line of the hunk. A line that was only moved may come from any patch to the file.
      *
      * @param numbers lines of the patched file, counted from 1; those outside the hunk are ignored
      */
@@ -107,7 +110,8 @@ public record Series(
             List<String> after = versions.get(patch);
             if (!before.equals(after)) {
                 editingFile.add(patch);
-                if (Integer.signum(Collections.frequency(after, line) - Collections.frequency(before, line)) == sign) {
+                int addedCopies = Collections.frequency(after, line) - Collections.frequency(before, line);
+                if (Integer.signum(addedCopies) == sign) {
                     editingLine.add(patch);
                 }
             }
@@ -117,10 +121,10 @@ public record Series(
 
     /** The lines of a file after the first {@code applied} patches. */
     private List<String> lines(FileChange file, int applied) {
-        Overlay.Entry entry =
-                (applied == 0 ? base : patches.get(applied - 1).after()).files().get(file.path());
-        // An overlay has no entry for a file that equals the one on disk. That is the base's file unless the base has
-        // an entry, in which case the tree is taken to have the series applied.
+        Overlay version = applied == 0 ? base : patches.get(applied - 1).after();
+        Overlay.Entry entry = version.files().get(file.path());
+        // An overlay has no entry for a file that is the same as on disk. If the base has no entry, the disk therefore
+        // has the old text. Otherwise the disk is assumed to have the patched text.
         String onDisk = base.files().containsKey(file.path()) ? file.after() : file.before();
         return (entry == null ? onDisk : entry.text()).lines().toList();
     }

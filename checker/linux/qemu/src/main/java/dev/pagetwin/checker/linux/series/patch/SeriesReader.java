@@ -119,12 +119,12 @@ public final class SeriesReader {
             String title = series.get(i).subject().title();
             String where = "patch %d/%d (%s)".formatted(i + 1, series.size(), title);
             try {
-                versions.patch(
-                        title,
-                        copy.apply(
-                                Diff.parse(series.get(i).diff(), series.get(i).diffLine())));
+                PatchMail mail = series.get(i);
+                Diff diff = Diff.parse(mail.diff(), mail.diffLine());
+                versions.patch(title, copy.apply(diff));
             } catch (BadInput e) {
-                // Another base, or a patch that was left out, is often the cause.
+                // Add the notes to the error. They often show the cause, such as another base commit or a patch that
+                // was left out.
                 throw new BadInput(Stream.concat(
                                 e.lines().stream().map(line -> where + ": " + line),
                                 notes.lines().stream().map(note -> name + ": " + note))
@@ -140,6 +140,7 @@ public final class SeriesReader {
             notes.add(Notes.Kind.BASE, name + " was not compared: the tree is not a git checkout");
             return;
         }
+        // git prints the tree IDs of both commits, which are equal if the commits have the same files.
         Subprocess.Result trees = new Git(tree, git.scratch()).run("", "rev-parse", commit + "^{tree}", "HEAD^{tree}");
         if (!trees.succeeded()) {
             notes.add(Notes.Kind.BASE, name + " is not in the tree's repository");

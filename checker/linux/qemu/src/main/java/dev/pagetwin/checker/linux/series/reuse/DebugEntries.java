@@ -14,13 +14,16 @@ import java.util.Map;
  * which lists the entry's attributes and the <em>form</em> (encoding) of each. The values follow the code, except that
  * an <em>implicit constant</em> is stored in the abbreviation itself.
  *
- * <p>Numbers are overwritten in place. If a new one does not fit, the object must be compiled. The constants are named
- * as in the standard, without {@code DW_}.
+ * <p>Numbers are overwritten in place. If a new number does not fit, the object must be compiled. The constants are
+ * named as in the standard, without {@code DW_}.
  */
 final class DebugEntries {
     /** Stands for the file number of an entry that has named no file. */
     private static final int NO_FILE = -1;
 
+    /** The largest values of the one-byte and the two-byte form. */
+    private static final int MAX_DATA1 = 0xff;
+    private static final int MAX_DATA2 = 0xffff;
     /** The size of the header of a DWARF 5 compilation unit, after which its entries begin. */
     private static final int HEADER_BYTES = 12;
 
@@ -161,9 +164,9 @@ final class DebugEntries {
 
     /** Overwrites the line that is stored at an offset, or in the abbreviation. */
     private void writeLine(Attribute attribute, int offset, int line) throws MustCompile {
-        if (attribute.form == FORM_DATA1 && line < 1 << Byte.SIZE) {
+        if (attribute.form == FORM_DATA1 && line <= MAX_DATA1) {
             entries.put(offset, (byte) line);
-        } else if (attribute.form == FORM_DATA2 && line < 1 << Character.SIZE) {
+        } else if (attribute.form == FORM_DATA2 && line <= MAX_DATA2) {
             entries.putChar(offset, (char) line);
         } else if (attribute.form == FORM_IMPLICIT_CONST && fitsConstant(attribute, line)) {
             abbreviations.put(attribute.constantOffset, Leb128.encodeSigned(line));
@@ -177,7 +180,8 @@ final class DebugEntries {
      * share the abbreviation must agree on it.
      */
     private boolean fitsConstant(Attribute attribute, int line) {
-        return newConstants.computeIfAbsent(attribute, first -> line) == line
+        int lineOfFirstEntry = newConstants.computeIfAbsent(attribute, unused -> line);
+        return lineOfFirstEntry == line
                 && Leb128.encodeSigned(line).length == Leb128.encodeSigned(attribute.constant).length;
     }
 }

@@ -31,8 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Every other declaration is taken to affect the object. That is the safe answer: at worst, the object is compiled
  * again.
  *
- * <p>The builder also notes whether a value of {@code __COUNTER__} may reach the object. The preprocessor has replaced
- * that macro by the word {@link Preprocessed#COUNTER}, so a change of its real value would be invisible here.
+ * <p>The builder also notes whether the <em>counter</em>, a value of {@code __COUNTER__}, may reach the object. The
+ * preprocessor has replaced that macro by the word {@link Preprocessed#COUNTER}, so a change of its real value would be
+ * invisible here.
  */
 final class DeclarationBuilder {
     /** The outline of a prototype or a function definition. The group is the function's name. */
@@ -53,7 +54,10 @@ final class DeclarationBuilder {
     private static final Pattern IMPLICITLY_CALLED =
             Pattern.compile("mem(cpy|pcpy|move|set|cmp|chr)|st[rp]n?cpy|str(len|chr|cmp)|__stack_chk_\\w+");
 
-    /** The keywords that show that a statement such as {@code return f(} is no prototype like {@code int f(}. */
+    /**
+     * The keywords that cannot be part of a prototype. They tell a call, such as {@code return f(}, from a prototype,
+     * such as {@code int f(}.
+     */
     private static final Set<String> NOT_IN_PROTOTYPE = Set.of(
             "return else do case sizeof typeof __typeof __typeof__ __typeof_unqual__ asm __asm __asm__".split(" "));
 
@@ -303,6 +307,7 @@ final class DeclarationBuilder {
     Declaration build(Map<String, String> words) {
         List<String> pooledMentions = new ArrayList<>(mentions);
         pooledMentions.replaceAll(word -> words.computeIfAbsent(word, first -> first));
+        // A definition of a struct, union or enum has a body, but no parameters and no initial value.
         boolean isType = outline.contains("{") && !outline.contains("(") && !outline.contains("=");
         // Here a counter matters even at the end of a name, as a function's name is data in kallsyms and __func__.
         // The outline of a function definition ends in its name, the parenthesis and the brace.

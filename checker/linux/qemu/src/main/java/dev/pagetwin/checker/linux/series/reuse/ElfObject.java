@@ -11,8 +11,8 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * An editable copy of a relocatable, little-endian ELF64 file, in which {@link MovedLines} corrects line numbers.
- * Constants such as {@code SH_OFFSET} are the offsets of the fields of those names in the structs of {@code elf.h}.
- * Fields of 16 bits are read with {@code getChar}, and of wider fields only the low 32 bits are read.
+ * Constants such as {@code SH_OFFSET} are the offsets of fields, here {@code sh_offset}, in the structs of
+ * {@code elf.h}. Fields of 16 bits are read with {@code getChar}, and of wider fields only the low 32 bits are read.
  */
 final class ElfObject {
     /** The magic number, then ELFCLASS64 and ELFDATA2LSB. */
@@ -42,7 +42,7 @@ final class ElfObject {
 
     ElfObject(byte[] contents) throws MustCompile {
         file = ByteBuffer.wrap(contents.clone()).order(ByteOrder.LITTLE_ENDIAN);
-        if (!string(file, 0).startsWith(IDENTIFICATION)) {
+        if (!readString(file, 0).startsWith(IDENTIFICATION)) {
             throw new MustCompile("the object is not little-endian ELF64");
         }
         for (int i = 0; i < file.getChar(E_SHNUM); i++) {
@@ -51,12 +51,13 @@ final class ElfObject {
         }
         int nameTable = headers.get(file.getChar(E_SHSTRNDX)).getInt(SH_OFFSET);
         for (ByteBuffer header : headers) {
-            names.add(string(file, nameTable + header.getInt(0)));
+            // The first field of a section header is the offset of its name in the name table.
+            names.add(readString(file, nameTable + header.getInt(0)));
         }
     }
 
     /** Reads a string that ends in a NUL. */
-    private static String string(ByteBuffer file, int start) {
+    private static String readString(ByteBuffer file, int start) {
         int end = start;
         while (file.get(end) != 0) {
             end++;
@@ -95,9 +96,10 @@ final class ElfObject {
         for (int entry = 0; entry < relocations.limit(); entry += RELOCATION_BYTES) {
             int symbol = relocations.getInt(entry + R_SYM) * SYMBOL_BYTES;
             ByteBuffer target = headers.get(symbols.getChar(symbol + ST_SHNDX));
-            if ((target.getInt(SH_FLAGS) & SHF_EXECINSTR) == 0) {
+            boolean targetIsCode = (target.getInt(SH_FLAGS) & SHF_EXECINSTR) != 0;
+            if (!targetIsCode) {
                 int offset = symbols.getInt(symbol + ST_VALUE) + relocations.getInt(entry + R_ADDEND);
-                strings.put(relocations.getInt(entry), string(file, target.getInt(SH_OFFSET) + offset));
+                strings.put(relocations.getInt(entry), readString(file, target.getInt(SH_OFFSET) + offset));
             }
         }
         return strings;
@@ -115,7 +117,7 @@ final class ElfObject {
             relocations.putLong(entry, newOffset.applyAsInt(relocations.getInt(entry)));
         }
         header(section).putLong(SH_OFFSET, file.limit()).putLong(SH_SIZE, contents.length);
-        // The section table must be aligned to 8 bytes.
+        // The section table must be aligned, so round its offset up to a multiple of 8 bytes.
         int endOfContents = file.limit() + contents.length;
         int sectionTableOffset = (endOfContents + Long.BYTES - 1) / Long.BYTES * Long.BYTES;
         ByteBuffer result = ByteBuffer.allocate(sectionTableOffset + headers.size() * SECTION_HEADER_BYTES)

@@ -12,8 +12,8 @@ import java.util.Map;
  *
  * <p>The section has a header with the source files, and then a program for a small state machine. The program's
  * instructions change the registers {@code file} and {@code line}, and some of them emit a row of the line table. This
- * class runs the program and copies it. Before each row whose line has moved by another amount than the last one, it
- * inserts an instruction that advances the line.
+ * class runs the program and copies it. Where a row has moved by more or fewer lines than the previous row, the class
+ * inserts an instruction that adds the difference to {@code line}.
  */
 final class LineProgram {
     private static final int DWARF_VERSION = 5;
@@ -123,7 +123,8 @@ final class LineProgram {
         while (copied < in.limit()) {
             // The first round copies the header, which was read already. Each later round copies one instruction.
             boolean inHeader = copied == 0;
-            if (!inHeader && execute()) {
+            boolean emitsRow = !inHeader && execute();
+            if (emitsRow) {
                 int wantedShift = moved.newLine(files.get(file), line) - line;
                 if (wantedShift != shift) {
                     out.write(ADVANCE_LINE);
@@ -147,8 +148,9 @@ final class LineProgram {
         int opcode = Byte.toUnsignedInt(in.get());
         if (opcode >= in.get(OPCODE_BASE_OFFSET)) {
             // A special opcode encodes an advance of the line and of the address, and emits a row.
-            line += in.get(LINE_BASE_OFFSET)
-                    + (opcode - in.get(OPCODE_BASE_OFFSET)) % Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
+            int adjustedOpcode = opcode - in.get(OPCODE_BASE_OFFSET);
+            int lineRange = Byte.toUnsignedInt(in.get(LINE_RANGE_OFFSET));
+            line += in.get(LINE_BASE_OFFSET) + adjustedOpcode % lineRange;
             return true;
         }
         switch (opcode) {
@@ -163,6 +165,7 @@ final class LineProgram {
             }
             case ADVANCE_LINE -> line += Leb128.signed(in);
             case SET_FILE -> file = Leb128.unsigned(in);
+            // Skip the operand, which has 16 bits.
             case FIXED_ADVANCE_PC -> in.getChar();
             default -> {
                 // Skip the operands, whose number is in the header.

@@ -106,7 +106,8 @@ public final class Preprocessed {
             if (piece == null) {
                 piece = new Preprocessed(this);
                 piece.read(text);
-                if (piece.unfinished == null && piece.file.endsWith(".h")) {
+                boolean isCacheable = piece.unfinished == null && piece.file.endsWith(".h");
+                if (isCacheable) {
                     pieces.put(text, piece);
                 }
             }
@@ -191,7 +192,8 @@ public final class Preprocessed {
         if (token.length() > 1 && hasDigraph(token)) {
             throw new MustCompile("has a digraph");
         }
-        if (currentDeclaration().addPunctuation(token)) {
+        boolean endsDeclaration = currentDeclaration().addPunctuation(token);
+        if (endsDeclaration) {
             finishDeclaration();
         }
     }

@@ -34,7 +34,7 @@ public final class TranslationUnit {
     private final Set<String> files;
     /** The indexes of this unit's own declarations that become live when their name is used. */
     private final Map<String, List<Integer>> indexesByName = new HashMap<>();
-    /** The names that live declarations mention, apart from those that the prefix has already. */
+    /** The names that live declarations mention, without the names that are already live in the prefix. */
     private final Set<String> liveNames = new HashSet<>();
 
     private TranslationUnit(@Nullable TranslationUnit prefix, Set<String> files) {
@@ -121,6 +121,7 @@ public final class TranslationUnit {
                 throw new MustCompile("uses " + cause + " at " + after.lines().file() + ":"
                         + after.lines().first());
             }
+            // Only the lines of functions and variables are corrected in the object.
             if (!before.isType()) {
                 moved.add(before.lines(), after.lines().first());
             }

@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param full whether the user gave a whole .config and not a fragment
  */
 public record ConfigRequest(String origin, Map<String, String> user, boolean full, DebugOptions debug) {
-    /** The name of the shipped fragment. A file of that name is {@code ./android}. */
+    /** {@code --config android} selects the fragment that pagetwin ships. For a file, users write {@code ./android}. */
     private static final Path ANDROID = Path.of("android");
 
     private static final Pattern SET = Pattern.compile("CONFIG_\\w+=([\\w-]*|\".*\")");
@@ -46,7 +46,7 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
     }
 
     /**
-     * Reads the file of {@code --config}, or without one returns the default request.
+     * Reads the file of {@code --config}, or returns the default request if {@code file} is null.
      *
      * @throws BadInput if the file is unreadable, malformed, empty or for another architecture
      */
@@ -151,7 +151,9 @@ public record ConfigRequest(String origin, Map<String, String> user, boolean ful
         return values;
     }
 
-    /** Makes a distribution's config usable: what the guest needs is built in, and foreign files are dropped. */
+    /**
+     * Makes a distribution's config usable: what the guest needs is built in, and options that name files are dropped.
+     */
     private Map<String, String> adaptFull(Map<String, String> defaults) {
         Map<String, String> values = new LinkedHashMap<>(user);
         values.replaceAll((option, value) -> value.equals("m") && defaults.containsKey(option) ? "y" : value);

@@ -29,7 +29,7 @@ public sealed interface Formula {
     /**
      * Parses the tokens of a condition. Negations are pushed down to the literals.
      *
-     * @param value true for the formula under which the condition holds, false for the one under which it fails
+     * @param value true to get the formula of the condition itself, false to get the formula of its negation
      */
     static Formula parse(List<String> words, boolean value) {
         if (indexOutsideParentheses(words, "?") >= 0) {
@@ -40,7 +40,7 @@ public sealed interface Formula {
             if (at >= 0) {
                 List<Formula> sides =
                         List.of(parse(words.subList(0, at), value), parse(words.subList(at + 1, words.size()), value));
-                // By De Morgan, a false || needs both sides, as a true && does.
+                // De Morgan's laws: negating "a || b" gives "!a && !b", and negating "a && b" gives "!a || !b".
                 boolean needsBoth = operator.equals("&&") == value;
                 return needsBoth ? new All(sides) : new Any(sides);
             }
@@ -105,11 +105,12 @@ public sealed interface Formula {
     }
 
     /**
-     * Returns the config options that would have to be switched on to make this formula true. Of alternatives, the one
-     * with the fewest options is chosen. Unknown tests are assumed to hold.
+     * Returns the config options that would have to be switched on to make this formula true. For a disjunction, the
+     * part that needs the fewest options is chosen. Unknown tests are assumed to hold.
      *
      * @param on tells which options are on now
-     * @return an empty set if no option is missing; an empty optional if an option that is on would have to be off
+     * @return an empty set if no option is missing; an empty optional if switching options on cannot help, as for
+     *     {@code !CONFIG_A} while CONFIG_A is on
      */
     default Optional<Set<String>> lacks(Predicate<String> on) {
         if (this instanceof Opaque) {
@@ -130,7 +131,8 @@ public sealed interface Formula {
         Set<String> options = new TreeSet<>();
         for (Formula part : ((All) this).parts) {
             Optional<Set<String>> more = part.lacks(on);
-            if (more.isEmpty()) {
+            boolean isUnsatisfiable = more.isEmpty();
+            if (isUnsatisfiable) {
                 return more;
             }
             options.addAll(more.get());

@@ -73,7 +73,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** The most lines of compiler output that are shown. */
     private static final int ERROR_LINES = 20;
 
-    /** The C file that is linked with those of the user. */
+    /** A C file of pagetwin's that is linked with the user's C files. */
     private static final String RUNTIME = "user-runtime.c";
 
     /** The time limit for one step of the script. */
@@ -122,7 +122,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     /** Compiles a selftest or a user's C files in the directory {@code work}, and returns the binary. */
     private byte[] compile(UserProgram program, BuildCache builds, Path work) throws IOException {
         Path selftestTree = program.tree();
-        // The tree that supplies the UAPI headers: the one under test, or else the selftest's own.
+        // The tree that supplies the UAPI headers: the tree under test, or else the selftest's tree.
         Path tree = linux == null ? selftestTree : linux;
         List<String> files;
         progress.at("compiling " + program.name(), 0, 0);
@@ -188,7 +188,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             Directories.withTemporary(Directories.parent(headers), work -> {
                 copyFromTree(tree, PATHS_FOR_HEADERS, work);
                 Path installed = runStep(work, headers, "headers", List.of("make headers"));
-                // Another run may have been faster.
+                // The rename may fail because another process has cached the same headers meanwhile. That is no error.
                 if (!installed.toFile().renameTo(headers.toFile()) && !Files.exists(headers)) {
                     throw new IOException("the headers cannot be moved");
                 }
@@ -255,7 +255,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
 
     /**
      * Lists the sources at or below some paths, which are separated by spaces. The order is reversed, so that a
-     * symbolic link comes after the paths below it, and {@link #copyFromTree} never writes through one.
+     * symbolic link comes after the paths below it, and {@link #copyFromTree} never writes through a link.
      */
     private Set<String> listSources(Path tree, String paths) throws IOException {
         Set<String> found = new TreeSet<>(Comparator.<String>reverseOrder());
@@ -270,6 +270,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
             }
         }
         Set<String> sources = new LinkedHashSet<>(found);
+        // Leave out the files that an earlier build in the tree has generated.
         sources.removeIf(path -> Snapshot.isProduct(path, found::contains));
         return sources;
     }
@@ -287,7 +288,7 @@ public record ProgramBuilder(Setup setup, @Nullable Path linux, Overlay version,
     }
 
     /**
-     * Adds the shared libraries that an ELF object needs to the archive, and then those that they need. A library is
+     * Adds the shared libraries that an ELF object needs to the archive, and recursively their libraries. A library is
      * taken from the program's directory, or else from the fetched libc.
      *
      * @param added the names of the libraries that the archive already has

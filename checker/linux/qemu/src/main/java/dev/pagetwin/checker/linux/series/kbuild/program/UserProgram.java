@@ -35,8 +35,8 @@ public record UserProgram(
         List<String> arguments,
         @Nullable Path tree) {
     /**
-     * A sentence in the first comment of those generated C reproducers that must run as init. Such a file cannot run as
-     * a user's program, and is recognised by this sentence.
+     * Some generated C reproducers must run as init, and so cannot run as a user's program. They are recognised by this
+     * sentence in their first comment.
      */
     public static final String ONLY_AS_INIT = "It runs only as init of an arm64 virtual machine.";
 
