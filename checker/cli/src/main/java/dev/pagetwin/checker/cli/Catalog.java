@@ -119,6 +119,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
 
     /** A seeded bug, which is a deliberate mistake that the checker must catch, as a heading and paragraphs. */
     private static List<String> describeBug(SeededBug bug) {
+        // shortest() is the length of the shortest counterexample, or 0 if the bug has none.
         String counterexample = bug.shortest() == 0 ? "no counterexample" : bug.shortest() + " steps";
         return List.of(
                 bug.id(),
@@ -161,7 +162,9 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         return new Catalog(lines, items.stream().map(json).toList());
     }
 
-    /** The bounds by their JSON keys. The bounds of optional features are left out where they are unused. */
+    /**
+     * The sizes of the model, by their JSON keys. The bounds of optional features are left out where they are unused.
+     */
     private static Map<String, Integer> boundsByName(Bounds bounds) {
         Map<String, Integer> numbers = new LinkedHashMap<>();
         numbers.put("mms", bounds.mms());
@@ -177,6 +180,7 @@ public record Catalog(List<String> lines, List<? extends Object> json) {
         if (bounds.offsets() > 0) {
             numbers.put("offsets", bounds.offsets());
         }
+        // The number of PTEs in a contiguous block (arm64's contiguous bit).
         if (bounds.cont() > 0) {
             numbers.put("cont", bounds.cont());
         }

@@ -25,11 +25,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Detects that the user has saved one of a design's files, for {@link DesignWatch}.
+ * Detects that the user has saved one of a design's files, for {@link DesignWatch}. A design is the user's Java
+ * implementation under test.
  *
  * <p>A round is one check of the design. At its start, this class records a stamp of each file: the inode number, size
- * and change time. Later it polls the files and compares the stamps. Polling is cheap, as a design has few files, and
- * file system events would be lost when a parent directory is moved or a symbolic link is retargeted.
+ * and change time. Later it polls the files and compares the stamps. Polling is cheap, as a design has few files. File
+ * system events are not used, because they would be lost when a parent directory is moved or a symbolic link is
+ * retargeted.
  *
  * <p>Not thread-safe.
  */
@@ -77,7 +79,10 @@ final class DesignSaves {
         return !changed.isEmpty();
     }
 
-    /** Waits until a save is complete, and returns the names of the changed files. The list is empty after a stop. */
+    /**
+     * Waits until a save is complete, and returns the names of the changed files. Returns an empty list if the command
+     * is stopped first, as by Ctrl-C.
+     */
     List<String> await(Stop stop) {
         Map<Path, String> latest = poll();
         while (!stop.requested()) {
@@ -128,7 +133,7 @@ final class DesignSaves {
             Files.walkFileTree(top, Set.of(FileVisitOption.FOLLOW_LINKS), Integer.MAX_VALUE, new SimpleFileVisitor<>() {
                 @Override
                 public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-                    // Skip directories that cannot be Java packages, such as .git and pagetwin's temporary ones.
+                    // Skip directories that cannot be Java packages, such as .git and pagetwin's temp directories.
                     boolean mayHoldClasses = directory.equals(top)
                             || PACKAGE_NAME.matcher(Directories.name(directory)).matches();
                     return mayHoldClasses ? FileVisitResult.CONTINUE : FileVisitResult.SKIP_SUBTREE;

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Implements {@code check --watch}, which checks the user's design again at each save, until Ctrl-C.
  *
- * <p>One check is a round:
+ * <p>A design is the Java implementation under test. One check of it is called a round, and has these steps:
  * <ol>
  *   <li>Compile and load the design afresh.
  *   <li>Run the check on another thread, while this thread polls the design's files.
@@ -36,8 +36,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Unload the design, undo its changes to the JVM's settings, and wait for a save.
  * </ol>
  *
- * <p>Rounds share only the JVM's compiled code, which makes them fast, and the last failure, which the next round
- * replays first.
+ * <p>Rounds share only two things. The code that the JIT compiler has optimised makes later rounds fast. The last
+ * failure is kept, so that the next round can replay it first.
  */
 final class DesignWatch {
     /** How long a cancelled round gets to end. Only a design that is stuck inside the JDK needs more. */
@@ -80,12 +80,14 @@ final class DesignWatch {
     }
 
     /**
-     * Watches until the command is stopped. Returns the exit code of the last finished round, or 3 if there is none.
+     * Watches until the command is stopped. Returns the exit code of the last finished round, or INCONCLUSIVE if no
+     * round has finished.
      */
     int follow() {
+        // Let Ctrl-C set the stop flag instead of ending the JVM.
         command.pollsStop();
         // With the cache on, Java would keep reading the old contents of a jar that has been rebuilt.
-        URLConnection.setDefaultUseCaches("jar", false);
+        URLConnection.setDefaultUseCaches("jar", /* defaultVal= */ false);
         DesignSaves saves = new DesignSaves(designs.watchedPaths());
         while (true) {
             boolean finished = runRound(saves);
@@ -102,11 +104,13 @@ final class DesignWatch {
     }
 
     /**
-     * Runs and reports one round, and returns false if it was cancelled. An error that would end a plain {@code check},
-     * such as a compile error, is only printed here, so that the user can correct it.
+     * Runs and reports one round, and returns false if it was cancelled. An error that would end {@code check} without
+     * {@code --watch}, such as a compile error, is only printed here, so that the user can correct it.
      */
     private boolean runRound(DesignSaves saves) {
+        // A live list: the round adds a message to it for each file that cannot be written.
         List<String> writeErrors = command.root().unwritten();
+        // A snapshot of the JVM's global settings, which the design may change.
         JvmSettings settings = new JvmSettings();
         // Each round has its own copy, since the thread of a cancelled round may still be running and compiling.
         DesignOptions version = designs.unloadedCopy();
@@ -125,6 +129,7 @@ final class DesignWatch {
             writeErrors.forEach(error -> printLine("pagetwin: " + error));
             writeErrors.clear();
             version.unload();
+            // Drop what was remembered about the exceptions of this version of the design.
             Thrown.forgetPlaces();
             settings.restore();
         }
@@ -150,7 +155,7 @@ final class DesignWatch {
                 .findFirst()
                 .orElse(null);
         if (isStoppedOrOutdated(saves)) {
-            throw cancelled(counterexampleFile);
+            throw announceCancellation(counterexampleFile);
         }
         lastFailure = counterexampleFile == null
                 ? null
@@ -162,7 +167,7 @@ final class DesignWatch {
         return command.stop().requested() || saves.hasChanged();
     }
 
-    private Cancelled cancelled(@Nullable Path counterexampleFile) {
+    private Cancelled announceCancellation(@Nullable Path counterexampleFile) {
         if (counterexampleFile != null) {
             printLine("watch: the cancelled search has written " + counterexampleFile
                     + ", which may not be fully shrunk");

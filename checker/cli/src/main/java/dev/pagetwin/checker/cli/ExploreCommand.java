@@ -28,8 +28,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * {@code pagetwin explore}: tests a design in every reachable state of small models. This class validates the options,
- * and leaves the search to {@link ExhaustiveCheck}.
+ * {@code pagetwin explore}: tests a design (the Java implementation under test) in every reachable state of small
+ * models. This class validates the options, and leaves the search to {@link ExhaustiveCheck}.
  */
 @CommandLine.Command(
         name = "explore",
@@ -126,10 +126,13 @@ final class ExploreCommand extends Command {
         Compare compare = comparison.of(chosen);
         ExhaustiveCheck check =
                 search.check(seededBug == null ? chosen : seededBug.design(), compare, seededBug, specOnly, depth);
+        // The cluster is null if the search runs in this JVM.
         try (@Nullable SearchCluster cluster = engine.connect(checkpoint)) {
             return check.run(
                     new Explorer(Options.defaults().withWorkers(threads)),
+                    // Sends the design to the workers, if there is a cluster.
                     designs.on(cluster, compare),
+                    // Where the search runs, in words for the report.
                     cluster == null ? Phrases.count(threads, "thread") : cluster.words(),
                     verbose,
                     Failures.writer(context),

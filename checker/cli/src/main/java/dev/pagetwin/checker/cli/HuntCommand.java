@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code pagetwin hunt}: a command for maintainers, which tests the checker itself. A seeded bug is a deliberately
- * faulty variant of the implementation. For each one, the command runs a random search and shrinks the counterexample.
+ * faulty variant of the implementation. For each bug, the command runs a random search and shrinks the counterexample.
  * A bug that is found counts as a passed test.
  *
  * <p>With {@code --bless}, the results also replace (<em>bless</em>) the counterexamples in the repository; see
@@ -108,6 +108,7 @@ final class HuntCommand extends Command {
      */
     @Override
     public Integer call() {
+        // Let Ctrl-C set the stop flag instead of ending the JVM, so that the results so far are reported.
         pollsStop();
         reject("with hunt", "--baseline", "--bisect");
         List<SeededBug> bugs = bugs();
@@ -124,11 +125,12 @@ final class HuntCommand extends Command {
     private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
         Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
-        throughput.at("all bugs", 0);
+        throughput.at("all bugs", /* steps= */ 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
             HuntReport.Row row = huntBug(bug, label, blesser, reporter);
-            if (row.caught().counterexample() == null && stop().requested()) {
+            boolean wasFound = row.caught().counterexample() != null;
+            if (!wasFound && stop().requested()) {
                 break;
             }
             rows.add(row);
@@ -152,7 +154,7 @@ final class HuntCommand extends Command {
     /** The bugs that the command line selects. */
     private List<SeededBug> bugs() {
         boolean hasNames = !names.isEmpty();
-        // Exactly one of the two must be given.
+        // The user must give either --all or names, but not both.
         if (allBugs == hasNames) {
             throw new BadInput("hunt: expected the names of bugs, or --all; see pagetwin list bugs");
         }
@@ -226,6 +228,7 @@ final class HuntCommand extends Command {
 
     /** Updates the bug's committed counterexample, and returns a status for the report. */
     private String tryBless(Bless blesser, SeededBug bug, Counterexample cex) {
+        // The claim says how far the counterexample is known to be minimal.
         boolean shrinkingWasInterrupted = cex.minimal().claim() == Minimal.Claim.UNFINISHED && stop().requested();
         if (shrinkingWasInterrupted) {
             return "not blessed: interrupted";
@@ -241,7 +244,8 @@ final class HuntCommand extends Command {
         long budgetNanos = budgetOptions.time(DEFAULT_TIME_PER_BUG).toNanos();
         return (activity, steps, maxSteps) -> {
             String text = String.format(Locale.ROOT, "%s, %,d steps", label, steps);
-            if (maxSteps == Long.MAX_VALUE) {
+            boolean stepsAreUnlimited = maxSteps == Long.MAX_VALUE;
+            if (stepsAreUnlimited) {
                 reporter.at(text, System.nanoTime() - startNanos, budgetNanos);
             } else {
                 reporter.at(text, steps, maxSteps);

@@ -43,19 +43,21 @@ public final class Main {
             err.flush();
             code = ExitCode.BAD_INPUT;
         }
+        // "git bisect run" has its own convention for exit codes.
         System.exit(List.of(args).contains("--bisect") ? ExitCode.forBisect(code) : code);
     }
 
     private static PrintWriter writer(OutputStream to) {
-        return new PrintWriter(new OutputStreamWriter(to, StandardCharsets.UTF_8), false);
+        return new PrintWriter(new OutputStreamWriter(to, StandardCharsets.UTF_8), /* autoFlush= */ false);
     }
 
     /** Runs the command that the arguments name, and returns its exit code. Unlike {@link #main}, it does not exit. */
     static int run(PrintWriter out, PrintWriter err, Interrupt interrupt, String... args) {
         Pagetwin root = new Pagetwin(interrupt);
         CommandLine parser =
-                configured(Commands.parser(root, args), root).setOut(out).setErr(err);
+                configure(Commands.parser(root, args), root).setOut(out).setErr(err);
         try {
+            // Null unless the command line has the syntax of an older version, or needs a part that this jar lacks.
             String spellingError =
                     OldSpellings.error(List.of(args), parser.getSubcommands().keySet());
             if (spellingError != null) {
@@ -63,9 +65,11 @@ public final class Main {
                 return ExitCode.BAD_INPUT;
             }
             int code = parser.execute(args);
-            root.unwritten().stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
-            // A file that could not be written overrides the verdict, unless git bisect is told to skip this commit.
-            boolean hasWriteErrors = !root.unwritten().isEmpty();
+            List<String> writeErrors = root.unwritten();
+            writeErrors.stream().distinct().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
+            // If a file could not be written, the exit code is BAD_INPUT, whatever the verdict was. Only the code that
+            // tells git bisect to skip this commit is kept.
+            boolean hasWriteErrors = !writeErrors.isEmpty();
             return hasWriteErrors && code != ExitCode.BISECT_SKIP ? ExitCode.BAD_INPUT : code;
         } catch (Throwable e) {
             root.unwritten().forEach(text -> err.println("pagetwin: " + Output.oneLine(text)));
@@ -76,8 +80,9 @@ public final class Main {
         }
     }
 
-    private static CommandLine configured(CommandLine parser, Pagetwin root) {
+    private static CommandLine configure(CommandLine parser, Pagetwin root) {
         parser.setColorScheme(Help.defaultColorScheme(Terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF));
+        // If this jar lacks the "pagetwin linux" commands, the footer of the help says how to get to them.
         if (!parser.getSubcommands().containsKey(OldSpellings.SECOND_PROGRAM)) {
             parser.getCommandSpec().usageMessage().footer("", OldSpellings.POINTER);
         }

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * it runs a command.
  *
  * <p>pagetwin has two programs. The first tests the Java model. The second, {@code pagetwin linux}, tests Linux's own
- * code. In version 3.0 they were one, so most changes move a command to the second program:
+ * code. In version 3.0 there was a single program, so most changes move a command to the second program:
  *
  * <pre>
  * pagetwin check --linux DIR   is now   pagetwin linux check --tree DIR
@@ -33,8 +33,8 @@ final class OldSpellings {
     static final String SECOND_PROGRAM = "linux";
 
     /**
-     * The footer of the help if the jar lacks the second program. The advice still works in a checkout, whose launcher
-     * builds that program on first use.
+     * The footer of the help if the jar lacks the second program. The advice still works in a checkout, because the
+     * launcher script there builds the second program on first use.
      */
     static final String POINTER = "To test Linux's own code, see pagetwin linux --help.";
 
@@ -58,7 +58,8 @@ final class OldSpellings {
             Pattern.compile("counterexamples/(known|litmus|released|syscalls)(/.*)?|checker/example/\\w+\\.litmus");
 
     /**
-     * The patch series whose {@code review} could run on a kernel. Each now has a directory of litmus tests instead.
+     * In version 3.0, {@code review} could run these patch series on a kernel. Each series now has a directory of
+     * litmus tests (short programs of system calls) instead.
      */
     private static final Set<String> REVIEWS_WITH_LITMUS_TESTS = Set.of("adi", "mte-2020", "contpte");
 
@@ -95,8 +96,8 @@ final class OldSpellings {
     }
 
     /**
-     * Returns the one line of error for an old spelling, or for a command of the second program if this build lacks it.
-     * Returns null for any other command line.
+     * Returns an error message in two cases: the command line has the old syntax, or it needs the second program and
+     * this build lacks that program. Otherwise returns null.
      *
      * @param commands the commands that the parser has for these arguments
      */
@@ -133,10 +134,13 @@ final class OldSpellings {
         return command.equals("help") && !operands.isEmpty() ? operands.get(0) : command;
     }
 
-    /** Returns the command line in today's syntax. It equals the given one if nothing has changed. */
+    /**
+     * Returns the command line in today's syntax. The result equals the original command line if nothing has changed.
+     */
     private List<String> currentSpelling() {
         List<String> words = new ArrayList<>(globalOptions);
         List<String> rest = new ArrayList<>(arguments);
+        // The patch series that the command line names, if that series now has litmus tests.
         String series = operands.stream()
                 .filter(REVIEWS_WITH_LITMUS_TESTS::contains)
                 .findFirst()
@@ -206,7 +210,10 @@ final class OldSpellings {
         return operands.stream().anyMatch(operand -> operand.endsWith(extension));
     }
 
-    /** Whether an argument is the old path of one of our files. If a file exists there, it is the user's own. */
+    /**
+     * Whether an argument is the old path of one of our files. A file that still exists at the old path must be the
+     * user's own file, so it does not count.
+     */
     private static boolean isMovedFile(String argument) {
         return MOVED_FILES.matcher(argument).matches() && !Files.exists(Path.of(argument));
     }

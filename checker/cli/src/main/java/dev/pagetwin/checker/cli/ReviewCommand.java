@@ -36,11 +36,15 @@ import picocli.CommandLine.Parameters;
 
 /**
  * {@code pagetwin review}: answers the questions that reviewers asked about a Linux patch series, using a model of that
- * series. An answer is a counterexample, or a search that found none. Each is printed as soon as it is known.
+ * series. An answer is a counterexample, or a search that found none. Each answer is printed as soon as it is known. A
+ * <em>design</em> is a Java implementation of the series, of a fix for it, or of an alternative. A <em>preset</em> is a
+ * named size of the model. <em>Tag storage</em> is the memory that holds arm64's memory tags (MTE); it is reserved in
+ * blocks.
  *
  * <p>The command has three modes:
  * <ul>
- *   <li>Most series have a {@link Review}, which lists the questions and the designs to ask them of.
+ *   <li>Most series have a {@link Review}, which lists the questions and the designs. Each question is asked about the
+ *       series and about its fixes.
  *   <li>{@code review tag-storage} checks the reservation of tag blocks, and a race of mprotect with migration.
  *   <li>{@code review tag-storage --policies} compares allocation policies on the same workloads.
  * </ul>
@@ -81,10 +85,12 @@ final class ReviewCommand extends Command {
     /** @throws BadInput if the series is unknown, an option does not apply, or a file cannot be written */
     @Override
     public Integer call() {
-        if (!policies.wanted(name)) {
+        boolean comparesPolicies = policies.wanted(name);
+        if (!comparesPolicies) {
             reject("without --policies", "--pages", "--ratio", "--block", "--ticks", "--seed");
         }
-        if (name.equals(BlockReservation.NAME)) {
+        boolean isTagStorage = name.equals(BlockReservation.NAME);
+        if (isTagStorage) {
             return reviewTagStorage();
         }
         Review found = Review.named(name);
@@ -92,6 +98,7 @@ final class ReviewCommand extends Command {
             List<String> known = Names.seriesNames();
             throw BadInput.unknown("review", name, "one of " + String.join(", ", known), known, "help review");
         }
+        // --posted leaves out the alternative designs.
         Review review = posted ? found.withoutOthers() : found;
         if (out != null) {
             Output.checkWritable(out);
@@ -116,9 +123,10 @@ final class ReviewCommand extends Command {
         }
         pollsStop();
         List<BlockReservation.Question> questions = BlockReservation.questions();
+        // The table that compares the tag blocks that are needed with the blocks that are reserved.
         List<BlockReservation.Row> grid = BlockReservation.grid();
         // The first part of the report needs no search, so it is printed from a report without race results.
-        TagStorageReport report = new TagStorageReport(questions, grid, List.of(), /* interrupted= */ false);
+        TagStorageReport report = new TagStorageReport(questions, grid, /* race= */ List.of(), /* interrupted= */ false);
         try (ProgressReporter reporter = progressReporter("review")) {
             show(report.reservationLines(paint()), reporter);
             List<CopyRace> race = CopyRace.answers(new Answers(question -> explore(question, reporter), stop()));
@@ -171,13 +179,13 @@ final class ReviewCommand extends Command {
     }
 
     /**
-     * Answers the questions for the series as posted, which the user most wants to see, and then for each fix that
-     * reviewers proposed. Last, it checks the alternative designs.
+     * Answers the questions in three rounds. The series as posted comes first, since the user most wants to see it.
+     * Each fix that reviewers proposed follows. The alternative designs are checked last.
      */
     private ReviewReport answerAndPrint(Review review, ProgressReporter reporter) {
         Answers answers = new Answers(question -> explore(question, reporter), stop());
         show(List.of(paint().strong(review.series().name() + ", as posted:")), reporter);
-        List<Answer> series = answers.answerAll(review, review.series(), (concern, answer) -> {
+        List<Answer> seriesAnswers = answers.answerAll(review, review.series(), (concern, answer) -> {
             writeCounterexample(answer);
             show(concern.question(), answer, reporter);
         });
@@ -195,7 +203,7 @@ final class ReviewCommand extends Command {
             alternatives.add(answers.checkAlternative(
                     review, design, answer -> show(answer.preset().name(), answer, reporter)));
         }
-        return new ReviewReport(review, series, proposals, alternatives, stop().requested());
+        return new ReviewReport(review, seriesAnswers, proposals, alternatives, stop().requested());
     }
 
     /** Prints the answer to one question, or the result for one preset. */

@@ -30,7 +30,10 @@ import picocli.CommandLine.Parameters;
                 + "counterexample. The pages need no server or network.",
         footer = {"", "Example:", "  pagetwin spec site"})
 final class SpecCommand extends Command {
-    /** The committed file that has, for each arrow of the state diagrams, the shortest runs that take it. */
+    /**
+     * The path of a committed file. For each arrow (transition) of the state diagrams, the file holds the shortest runs
+     * that take this arrow.
+     */
     private static final String ARROWS =
             "checker/model/src/main/resources/dev/pagetwin/checker/model/report/diagram/" + ArrowTraces.FILE;
 
@@ -77,7 +80,7 @@ final class SpecCommand extends Command {
         reportWritten(index);
     }
 
-    /** Regenerates the diagram in the manual, and with {@code --search} first the file of {@link #ARROWS}. */
+    /** Regenerates the diagram in the manual. With {@code --search}, first regenerates the file {@link #ARROWS}. */
     private void updateCheckout(Path checkout) {
         Path arrows = checkout.resolve(ARROWS);
         if (!Files.exists(arrows) || !Files.exists(checkout.resolve("pom.xml"))) {
@@ -85,6 +88,7 @@ final class SpecCommand extends Command {
         }
         ArrowTraces traces = search ? searchArrows(arrows) : ArrowTraces.recorded();
         Path page = checkout.resolve(SpecMarkdown.PAGE);
+        // The findings on real kernels come from the "pagetwin linux" part, which a build may lack.
         if (LinuxFindings.supplied().isEmpty()) {
             out().println(page + ": left as it is, since its diagram names what Linux was seen to do, "
                     + "and this build lacks the second program");

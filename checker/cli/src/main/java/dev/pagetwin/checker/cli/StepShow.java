@@ -75,14 +75,15 @@ public final class StepShow {
         return ExitCode.PASS;
     }
 
-    /** Whether the output depends on a design. If not, the command should reject the options that select one. */
+    /** Whether the output depends on a design. If not, the command should reject the options that select a design. */
     public boolean usesDesign(CexFiles.Input input) {
         boolean printsFullText = !json && !command.root().quiet();
-        return StepFileRunner.accepts(input) || writesFiles() || printsFullText;
+        boolean isStepFile = StepFileRunner.accepts(input);
+        return isStepFile || writesFiles() || printsFullText;
     }
 
     /**
-     * Prints or converts the input, and returns the exit code. A failure of the steps is no failure of the command.
+     * Prints or converts the input, and returns the exit code. The code is PASS even if the steps fail.
      *
      * @param file the argument that named the input
      * @param selected the design that the user chose. If null, a counterexample runs on the design that it names, and a
@@ -91,10 +92,12 @@ public final class StepShow {
      * @throws BadInput if the input is malformed, a step is not possible, or an output does not suit the input
      */
     public int show(Path file, CexFiles.Input input, @Nullable Design selected, Compare compare) {
-        // The printed replay command must work in any directory. A seeded bug's name does; a path must be absolute.
+        // The printed replay command must work in any directory, so the path of a file is made absolute. The argument
+        // may also be the name of a seeded bug, which is left as it is.
         String name = (Files.exists(file) ? file.toAbsolutePath().normalize() : file).toString();
         Opening.requireModelSteps(input);
-        if (StepFileRunner.accepts(input)) {
+        boolean isStepFile = StepFileRunner.accepts(input);
+        if (isStepFile) {
             showStepFile(input, name, selected == null ? Designs.reference() : selected, compare);
         } else if (json && !writesFiles()) {
             command.printJson(CexJson.of(input.steps().counterexample()));
@@ -131,6 +134,7 @@ public final class StepShow {
                     "--json: the steps of " + input.name()
                             + " agree with the specification, so there is no counterexample to print; use replay --json for the result");
         }
+        // Run the steps again, so that the user sees what the design itself prints.
         Run.showOutput(bounds, design, compare, runBeforeCleanup.ops());
         String title = wrongResult == null
                 ? "No failure in " + Phrases.count(runBeforeCleanup.ops().size(), "step") + " of " + design.name()
@@ -143,6 +147,7 @@ public final class StepShow {
         if (wrongResult != null || !writesFiles()) {
             command.out().println("# " + title);
         }
+        // Tell the user about the parts of the design that these steps have left untested.
         for (TestResult gap : DesignCoverage.gaps(design)) {
             command.out().println("# " + Output.oneLine(gap.text()));
             gap.detail().lines().forEach(line -> command.out().println(("# " + line).stripTrailing()));
@@ -171,6 +176,7 @@ public final class StepShow {
      */
     private void showFailure(CexFile file, @Nullable Design design, String replayCommand) {
         Counterexample cex = file.counterexample();
+        // Reject the file if it is invalid, or too large for the ITF export.
         CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
         // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);
@@ -194,7 +200,9 @@ public final class StepShow {
         }
     }
 
-    /** Returns a recording that starts at boot, as ITF needs. The given one may have only the end of a long run. */
+    /**
+     * Returns a recording that starts at boot, as ITF needs. The given recording may hold only the end of a long run.
+     */
     private static RecordedRun withAllStates(Counterexample cex, @Nullable Design design, RecordedRun recording) {
         if (recording.firstStep() == 0) {
             return recording;

@@ -14,10 +14,11 @@ import java.util.stream.IntStream;
  * swapped out in random order.
  */
 final class BenchmarkProcess {
-    /** The number of 16-byte granules in a page of 4 KiB. Each has its own tag. */
+    /** The mm operations that the benchmark can time. */
     static final List<String> PATHS =
             List.of("populate", "fork", "exit", "munmap", "mprotect", "mremap", "swap-out", "swap-in", "swapoff");
 
+    /** The number of 16-byte granules in a page of 4 KiB. Each granule has its own memory tag (arm64 MTE). */
     static final int GRANULES = 256;
 
     private static final int PARENT = 0;
@@ -34,6 +35,7 @@ final class BenchmarkProcess {
 
     private static final int GRANULES_PER_TAG_RUN = 8;
 
+    /** The implementation that performs the operations. */
     private final Side side;
     private final int pages;
     private final int taggedPages;
@@ -128,7 +130,10 @@ final class BenchmarkProcess {
         return side.describe(index / addressesPerProcess, index % addressesPerProcess);
     }
 
-    /** The number of addresses that a path may touch: in two processes, the range and the target of mremap. */
+    /**
+     * The number of addresses that a path may touch. There are two processes, and each has two ranges of {@code pages}
+     * addresses: the mapped range, and the range that mremap moves it to.
+     */
     int addressCount() {
         return 4 * pages;
     }

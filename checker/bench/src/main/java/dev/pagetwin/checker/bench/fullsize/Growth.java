@@ -24,8 +24,13 @@ public final class Growth {
     private static final int WARM_UP_PAGES = 16 * PAGES_PER_MIB;
     private static final long WARM_UP_NANOS = 1_500_000_000L;
     private static final int ROUNDS = 5;
+    private static final int BYTES_PER_MIB = 1 << 20;
+
+    /** Sizes in MiB, from 1 to 99999, with commas between them: "256,1024". */
+    private static final String SIZE_LIST = "[1-9]\\d{0,4}(,[1-9]\\d{0,4})*";
+
     private static final int COMPARED_PAGES = 40;
-    private static final IntFunction<Side> PACKED = pages -> new PackedSide(pages, 2 * pages, pages);
+    private static final IntFunction<Side> PACKED = pages -> new PackedSide(/* frames= */ pages, /* vas= */ 2 * pages, /* slots= */ pages);
     private static final IntFunction<Side> PLAIN = pages -> new PlainKernel();
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -45,7 +50,7 @@ public final class Growth {
         List<String> paths = args.length > 2 ? List.of(args).subList(2, args.length) : BenchmarkProcess.PATHS;
         if (args.length < 2
                 || !args[0].matches("fresh|aged")
-                || !args[1].matches("[1-9]\\d{0,4}(,[1-9]\\d{0,4})*")
+                || !args[1].matches(SIZE_LIST)
                 || !BenchmarkProcess.PATHS.containsAll(paths)) {
             System.err.println("full-size.sh: found '" + String.join(" ", args)
                     + "', expected fresh or aged, sizes in MiB such as 256,1024, and any of " + BenchmarkProcess.PATHS);
@@ -76,10 +81,10 @@ public final class Growth {
     }
 
     private static int verify(String path, boolean aged) {
-        BenchmarkProcess expected = prepared(SpecSide::new, path, COMPARED_PAGES, aged);
+        BenchmarkProcess expected = prepareProcess(SpecSide::new, path, COMPARED_PAGES, aged);
         expected.run(path);
         for (IntFunction<Side> side : List.of(PACKED, PLAIN)) {
-            BenchmarkProcess found = prepared(side, path, COMPARED_PAGES, aged);
+            BenchmarkProcess found = prepareProcess(side, path, COMPARED_PAGES, aged);
             found.run(path);
             for (int i = 0; i < expected.addressCount(); i++) {
                 if (!found.describeAddress(i).equals(expected.describeAddress(i))) {
@@ -95,7 +100,7 @@ public final class Growth {
     private static void warmUp(IntFunction<Side> side, String path, boolean aged) {
         long end = THREADS.getCurrentThreadCpuTime() + WARM_UP_NANOS;
         while (THREADS.getCurrentThreadCpuTime() < end) {
-            prepared(side, path, WARM_UP_PAGES, aged).run(path);
+            prepareProcess(side, path, WARM_UP_PAGES, aged).run(path);
         }
     }
 
@@ -119,8 +124,8 @@ public final class Growth {
                 ratios[ROUNDS / 2],
                 ratios[0],
                 ratios[ROUNDS - 1],
-                median(packed, Sample::heapBytes) / (1 << 20),
-                median(plain, Sample::heapBytes) / (1 << 20));
+                median(packed, Sample::heapBytes) / BYTES_PER_MIB,
+                median(plain, Sample::heapBytes) / BYTES_PER_MIB);
     }
 
     private static double median(Sample[] samples, ToLongFunction<Sample> quantity) {
@@ -129,22 +134,23 @@ public final class Growth {
 
     private static Sample measure(IntFunction<Side> side, String path, int pages, boolean aged) {
         long heapBefore = liveHeap();
-        BenchmarkProcess region = prepared(side, path, pages, aged);
+        BenchmarkProcess process = prepareProcess(side, path, pages, aged);
         long start = THREADS.getCurrentThreadCpuTime();
-        region.run(path);
+        process.run(path);
         long nanos = THREADS.getCurrentThreadCpuTime() - start;
         if (nanos <= 0) {
             throw new IllegalStateException(path + ": found no CPU time, expected a finer clock or a larger size");
         }
         long heapAfter = liveHeap();
-        Reference.reachabilityFence(region);
+        // Keep the process alive until here, or the collection in liveHeap() could free it before it is measured.
+        Reference.reachabilityFence(process);
         return new Sample(nanos, heapAfter - heapBefore);
     }
 
-    private static BenchmarkProcess prepared(IntFunction<Side> side, String path, int pages, boolean aged) {
-        BenchmarkProcess region = new BenchmarkProcess(side.apply(pages), pages, aged);
-        region.prepare(path);
-        return region;
+    private static BenchmarkProcess prepareProcess(IntFunction<Side> side, String path, int pages, boolean aged) {
+        BenchmarkProcess process = new BenchmarkProcess(side.apply(pages), pages, aged);
+        process.prepare(path);
+        return process;
     }
 
     private static long liveHeap() {

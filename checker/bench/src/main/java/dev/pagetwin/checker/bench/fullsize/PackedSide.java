@@ -97,7 +97,7 @@ final class PackedSide implements Side {
     /** @throws IllegalStateException if swap is off, or a page cannot be swapped in */
     @Override
     public void swapoff(int page) {
-        requireOk(kernel.bulk().swapoff(0, Ids.pfn(page)));
+        requireOk(kernel.bulk().swapoff(/* device= */ 0, Ids.pfn(page)));
     }
 
     @Override
@@ -110,6 +110,7 @@ final class PackedSide implements Side {
         if (view.pteSwap(mm, va)) {
             int slot = view.pteSlot(mm, va);
             byte[] tags = new byte[BenchmarkProcess.GRANULES];
+            // This also fills the array with the tags that a swap-in would restore.
             boolean hasSavedTags = view.expectedTags(mm, va, slot, tags);
             return "swap" + (PteCodec.swapExclusive(view.pte(mm, va)) ? " exclusive" : "") + " users="
                     + view.users(slot) + " data=" + view.slotData(slot) + " tags="

@@ -96,11 +96,11 @@ final class PlainKernel implements Side {
         int data;
 
         /** Whether a swap-in that bypasses the swap cache is reading this slot. */
-        boolean claimed;
+        boolean isBeingRead;
 
         /** The PFN of the slot's page in the swap cache, if it has one. */
         @Nullable
-        Integer cached;
+        Integer cachedPfn;
     }
 
     /** The VMA of each mapped page, by process and then by address. */
@@ -161,13 +161,14 @@ final class PlainKernel implements Side {
         }
     }
 
-    /** Allocates the page at this frame, with one reference, and with zeroed tags if {@code tags}. */
-    private Page allocate(int pfn, boolean tags) {
+    /** Allocates the page at a frame, with one reference. The frame must be free. */
+    private Page allocate(int pfn, boolean withZeroedTags) {
         Page page = new Page();
-        if (tags) {
+        if (withZeroedTags) {
             clearTags(page);
         }
-        require(pages.put(pfn, page) == null);
+        boolean frameWasFree = pages.put(pfn, page) == null;
+        require(frameWasFree);
         return page;
     }
 
@@ -187,15 +188,15 @@ final class PlainKernel implements Side {
 
     /** @throws IllegalStateException if the range is not private, writable and empty */
     @Override
-    public void populate(int mm, int va, int len, int page, int value) {
+    public void populate(int mm, int va, int len, int firstPfn, int value) {
         for (int i = 0; i < len; i++) {
             Vma vma = vmaAt(mm, va + i);
             require(vma.writable() && !vma.shared() && !lookUp(pageTables, mm).containsKey(va + i));
-            Page allocated = allocate(page + i, vma.mte());
+            Page allocated = allocate(firstPfn + i, vma.mte());
             allocated.mappings = 1;
             allocated.exclusive = true;
             allocated.data = value;
-            Present pte = new Present(page + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true);
+            Present pte = new Present(firstPfn + i, /* writable= */ true, vma.mte(), /* dirty= */ true, /* young= */ true);
             lookUp(pageTables, mm).put(va + i, pte);
         }
     }
@@ -233,6 +234,7 @@ final class PlainKernel implements Side {
     private Entry shareWithChild(Entry entry) {
         if (entry instanceof Present present) {
             Page page = lookUp(pages, present.page());
+            // Linux would copy a pinned page for the child instead of sharing it. The benchmark never needs that.
             require(!(page.exclusive && page.pins > 0));
             page.references++;
             page.mappings++;
@@ -282,9 +284,9 @@ final class PlainKernel implements Side {
             int slot = swapped.slot();
             swapFree(slot);
             Slot remainingSlot = slots.get(slot);
-            Integer cached = remainingSlot == null ? null : remainingSlot.cached;
-            if (cached != null) {
-                freeSwapCache(cached, lookUp(pages, cached));
+            Integer cachedPfn = remainingSlot == null ? null : remainingSlot.cachedPfn;
+            if (cachedPfn != null) {
+                freeSwapCache(cachedPfn, lookUp(pages, cachedPfn));
             }
         }
     }
@@ -308,7 +310,7 @@ final class PlainKernel implements Side {
 
     private void deleteFromSwapCache(int pfn, Page page, int slot) {
         page.slot = null;
-        lookUp(slots, slot).cached = null;
+        lookUp(slots, slot).cachedPfn = null;
         freeIfUnused(slot);
         putPage(pfn, page);
     }
@@ -322,7 +324,7 @@ final class PlainKernel implements Side {
     /** Frees a slot and its saved tags if no swap entry, cached page or swap-in uses it. */
     private void freeIfUnused(int slotNumber) {
         Slot slot = lookUp(slots, slotNumber);
-        if (slot.users == 0 && slot.cached == null && !slot.claimed) {
+        if (slot.users == 0 && slot.cachedPfn == null && !slot.isBeingRead) {
             slots.remove(slotNumber);
             savedTags.remove(slotNumber);
         }
@@ -403,8 +405,9 @@ final class PlainKernel implements Side {
         // One reference for reclaim, and one for the swap cache.
         page.references += 2;
         Slot slot = new Slot();
-        slot.cached = pfn;
-        require(slots.put(slotNumber, slot) == null);
+        slot.cachedPfn = pfn;
+        boolean slotWasFree = slots.put(slotNumber, slot) == null;
+        require(slotWasFree);
         page.slot = slotNumber;
         page.dirty = true;
     }
@@ -436,22 +439,25 @@ final class PlainKernel implements Side {
         slot.data = page.data;
     }
 
-    /** @throws IllegalStateException if a page is unreadable, or its slot is shared, cached or claimed */
+    /**
+     * @throws IllegalStateException if a page is unreadable, or its slot is shared, in the swap cache, or already being
+     *     read
+     */
     @Override
     public void swapIn(int mm, int va, int len, int firstPfn) {
         for (int i = 0; i < len; i++) {
             Swapped entry = (Swapped) entryAt(mm, va + i);
             Slot slot = lookUp(slots, entry.slot());
-            require(vmaAt(mm, va + i).readable() && !slot.claimed);
-            require(slot.cached == null && slot.users == 1);
-            Page page = allocate(firstPfn + i, /* tags= */ false);
-            slot.claimed = true;
+            require(vmaAt(mm, va + i).readable() && !slot.isBeingRead);
+            require(slot.cachedPfn == null && slot.users == 1);
+            Page page = allocate(firstPfn + i, /* withZeroedTags= */ false);
+            slot.isBeingRead = true;
             page.data = slot.data;
             page.exclusive = true;
             restoreTags(page, entry.slot());
             map(mm, va + i, firstPfn + i, page);
             slot.users--;
-            slot.claimed = false;
+            slot.isBeingRead = false;
             freeIfUnused(entry.slot());
         }
     }
@@ -515,25 +521,25 @@ final class PlainKernel implements Side {
     private int unuse(int mm, int va, Swapped entry, int freePfn) {
         Slot slot = lookUp(slots, entry.slot());
         int nextFreePfn = freePfn;
-        Integer cached = slot.cached;
-        if (cached == null) {
-            Page newPage = allocate(freePfn, /* tags= */ false);
+        Integer cachedPfn = slot.cachedPfn;
+        if (cachedPfn == null) {
+            Page newPage = allocate(freePfn, /* withZeroedTags= */ false);
             newPage.data = slot.data;
             newPage.slot = entry.slot();
-            slot.cached = freePfn;
-            cached = freePfn;
+            slot.cachedPfn = freePfn;
+            cachedPfn = freePfn;
             nextFreePfn++;
         }
-        Page page = lookUp(pages, cached);
+        Page page = lookUp(pages, cachedPfn);
         require(page.lock == Lock.NONE && !page.writeback);
         page.references++;
         restoreTags(page, entry.slot());
         page.exclusive |= entry.exclusive();
-        map(mm, va, cached, page);
+        map(mm, va, cachedPfn, page);
         swapFree(entry.slot());
         if (slot.users == 0) {
             page.dirty = true;
-            deleteFromSwapCache(cached, page, entry.slot());
+            deleteFromSwapCache(cachedPfn, page, entry.slot());
         }
         return nextFreePfn;
     }

@@ -164,14 +164,14 @@ final class SpecSide implements Side {
     public void swapoff(int page) {
         SwapDeviceId device = SwapDeviceId.of(0);
         step(new Swapoff(device));
-        int next = page;
+        int nextFreePfn = page;
         for (MmId mm : machine.mms().keys()) {
             for (Va va : machine.bounds().vaIds()) {
                 if (machine.mm(mm).ptes().get(va) instanceof Pte.Swap swap) {
-                    step(new Readahead(swap.slot(), Pfn.of(next)));
+                    step(new Readahead(swap.slot(), Pfn.of(nextFreePfn)));
                     step(new Unuse(mm, va));
-                    step(new FreeSwap(Pfn.of(next)));
-                    next++;
+                    step(new FreeSwap(Pfn.of(nextFreePfn)));
+                    nextFreePfn++;
                 }
             }
         }
@@ -185,6 +185,7 @@ final class SpecSide implements Side {
         }
         Pte entry = machine.mm(MmId.of(mm)).ptes().get(Va.of(va));
         if (entry instanceof Pte.Swap swap) {
+            // The data and tags that a swap-in from this slot would give.
             Page saved = ReportedMachine.content(machine, swap.slot());
             return "swap" + (swap.exclusive() ? " exclusive" : "") + " users=" + machine.users(swap.slot()) + " data="
                     + saved.data() + " tags=" + (saved.tagged() ? formatTags(saved.tags()) : "none");

@@ -24,9 +24,10 @@ import net.jqwik.api.state.ActionChain;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Mutates the reference implementation. Its mutants are judged by one of two test suites, both of which compare it with
- * the specification: the random runs of pagetwin's own engine, as in {@code ReferenceSearchTest}, or jqwik's action
- * chains (random sequences of operations), as in {@code ImplementationTest}.
+ * Selects the reference implementation for mutation testing. A mutant is a copy with one instruction changed. Mutants
+ * are judged by one of two test suites, both of which compare it with the specification: the random runs of pagetwin's
+ * own engine, as in {@code ReferenceSearchTest}, or jqwik's action chains (random sequences of operations), as in
+ * {@code ImplementationTest}.
  *
  * @param byChains true for jqwik's chains
  */
@@ -68,13 +69,13 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         RandomGenerator<ActionChain<Twin>> chains = property.generator(tries);
         List<Test> tests = IntStream.range(0, tries)
                 .<Test>mapToObj(number ->
-                        () -> failure(chains.next(RandomNumbers.of(number)).value()))
+                        () -> findFailure(chains.next(RandomNumbers.of(number)).value()))
                 .toList();
         return new Group(name, tests);
     }
 
     /** Runs a chain, and returns where it failed, or null if it passed. */
-    private static @Nullable String failure(ActionChain<Twin> chain) {
+    private static @Nullable String findFailure(ActionChain<Twin> chain) {
         try {
             chain.run();
             return null;
@@ -83,7 +84,10 @@ record ImplTarget(boolean byChains) implements MutationTarget {
         }
     }
 
-    /** A test that passes if a seeded bug's committed counterexample still reproduces. */
+    /**
+     * A test that replays the committed counterexample of a seeded bug (a deliberate mistake in a design). The test
+     * returns null, for a pass, if the bug still shows, and otherwise the bug's id.
+     */
     private static Test replayOf(SeededBug bug) {
         Counterexample cex = CexFiles.read(bug.file()).counterexample();
         return () -> new Replay(Run::of).reproducesWithHarm(cex, bug.design(), Designs.reference()) ? null : bug.id();
@@ -91,12 +95,13 @@ record ImplTarget(boolean byChains) implements MutationTarget {
 
     private static Group group(String name, List<PlannedRun> plans) {
         return new Group(
-                name, plans.stream().<Test>map(plan -> () -> failure(plan)).toList());
+                name, plans.stream().<Test>map(plan -> () -> findFailure(plan)).toList());
     }
 
     /** Makes a run of pagetwin's engine, and returns where it failed, or null if it passed. */
-    private static @Nullable String failure(PlannedRun plan) {
+    private static @Nullable String findFailure(PlannedRun plan) {
         LiveRun run = new LiveRun(plan.boot(Observer.NONE)).limitedTo(plan.maxSteps());
+        // The script chooses the steps, and takes them on the run.
         plan.script().accept(run.withShortcuts());
         return run.hasFailed()
                 ? "step " + run.ops().size() + " in " + plan.preset().name()

@@ -28,7 +28,9 @@ public final class MutantProbes {
     record Cost(long work, long elements) {
         static final Cost UNLIMITED = new Cost(Long.MAX_VALUE, Long.MAX_VALUE);
 
-        /** Given this cost of a test on the original code, the generous limit for the same test on a mutant. */
+        /**
+         * Returns a generous limit for running a test on a mutant. This object is the test's cost on the original code.
+         */
         Cost limit() {
             return new Cost(2_000_000 + 20 * work, 20_000_000 + 4 * elements);
         }
@@ -94,7 +96,7 @@ public final class MutantProbes {
 
     /** Records a mutant that may differ whenever it is reached. The next three methods also look at the operands. */
     public static void differs(int mutant) {
-        recordHit(mutant, true);
+        recordHit(mutant, /* differs= */ true);
     }
 
     public static void differsIfEqual(int left, int right, int mutant) {

@@ -21,8 +21,8 @@ import org.jacoco.core.analysis.IBundleCoverage;
  * Runs a mutation analysis inside one JVM. A mutant is the code under test with one instruction changed, and a test
  * that fails on it kills it. There are two phases:
  * <ol>
- *   <li>{@link #recordTests} runs every test once on the original code, with {@link MutantProbes} that record in which
- *       tests each mutant would behave differently.
+ *   <li>{@link #recordTests} runs every test once on the original code, with probes (inserted calls of
+ *       {@link MutantProbes}). The probes record in which tests each mutant would behave differently.
  *   <li>{@link #judge(List, int, Consumer)} swaps in each mutant's class in turn, and runs those tests until one fails.
  * </ol>
  */
@@ -46,9 +46,8 @@ final class MutationAnalysis {
         CodeCoverage coverage = new CodeCoverage();
         Map<String, byte[]> probed = new HashMap<>();
         for (String name : mutants.classNames()) {
-            probed.put(
-                    name,
-                    coverage.instrument(name, ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name))));
+            byte[] withProbes = ProbeWriter.instrument(mutants.original(name), mutants.ofClass(name));
+            probed.put(name, coverage.instrument(name, withProbes));
         }
         MutantProbes.startRecording(mutants.all().size());
         MutantProbes.limitTo(MutantProbes.Cost.UNLIMITED);
@@ -82,7 +81,8 @@ final class MutationAnalysis {
                 results.accept(judge(mutant, testsFor(mutant, maxRuns), failedTests));
             }
             restore(List.of(className));
-            // These tests must pass again now. If not, a mutant has corrupted static state, and later kills are void.
+            // These tests must pass again now. If not, a mutant has corrupted static state, and the later results are
+            // invalid.
             for (RecordedTest test : failedTests) {
                 RecordedTest.requirePass("after the mutants of " + className + ", " + test.name(), test.test());
             }
@@ -93,9 +93,9 @@ final class MutationAnalysis {
     private MutantResult judge(Mutant mutant, List<RecordedTest> tests, Set<RecordedTest> failedTests) {
         if (tests.isEmpty()) {
             boolean isReached = groups.stream().anyMatch(group -> group.reaches(mutant));
-            return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, 0, "");
+            return new MutantResult(mutant, isReached ? Status.NO_DIFFERENCE : Status.NOT_RUN, /* runs= */ 0, "");
         }
-        redefine.accept(Map.of(mutant.className(), ProbeWriter.instrument(mutants.mutated(mutant), List.of())));
+        redefine.accept(Map.of(mutant.className(), withCostProbes(mutants.mutated(mutant))));
         int runs = 0;
         for (RecordedTest test : tests) {
             MutantResult result = test.judge(mutant, ++runs);
@@ -131,6 +131,11 @@ final class MutationAnalysis {
     private void restore(List<String> classNames) {
         redefine.accept(classNames.stream()
                 .collect(Collectors.toMap(
-                        name -> name, name -> ProbeWriter.instrument(mutants.original(name), List.of()))));
+                        name -> name, name -> withCostProbes(mutants.original(name)))));
+    }
+
+    /** Adds only the probes that count calls, loop iterations and allocations, and so stop an endless loop. */
+    private static byte[] withCostProbes(byte[] classFile) {
+        return ProbeWriter.instrument(classFile, /* mutants= */ List.of());
     }
 }

@@ -18,8 +18,8 @@ import org.jacoco.core.analysis.ISourceFileCoverage;
  * The text report of a mutation analysis: the lines that no test covers, the mutants that no test detected (the
  * survivors), and a table with the coverage and the mutation score of each package.
  *
- * @param crashesKill whether a mutant that throws or runs away counts as detected (killed); if not, the score ignores
- *     it
+ * @param crashesKill whether a mutant that throws or exceeds its work limit (a runaway) counts as detected (killed); if
+ *     not, the score ignores it
  */
 record MutationReport(List<MutantResult> results, IBundleCoverage coverage, boolean crashesKill) {
     private static final String ROW = "%-22s %6s %7s %10s %8s %7s %8s %8s %14s %9s %8s%n";
@@ -37,8 +37,8 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
     void print(PrintStream out) {
         List<IPackageCoverage> packages = sortedByName(coverage.getPackages());
         out.println("Uncovered lines; in parentheses, lines with an uncovered branch:");
-        for (IPackageCoverage pack : packages) {
-            sortedByName(pack.getSourceFiles()).forEach(file -> printUncovered(file, out));
+        for (IPackageCoverage packageCoverage : packages) {
+            sortedByName(packageCoverage.getSourceFiles()).forEach(file -> printUncovered(file, out));
         }
         out.println("\nSurvivors:");
         results.stream()
@@ -65,10 +65,10 @@ record MutationReport(List<MutantResult> results, IBundleCoverage coverage, bool
                 "no difference",
                 "survived",
                 "score %");
-        for (IPackageCoverage pack : packages) {
-            String name = pack.getName().replace('/', '.');
+        for (IPackageCoverage packageCoverage : packages) {
+            String name = packageCoverage.getName().replace('/', '.');
             printRow(
-                    pack,
+                    packageCoverage,
                     results.stream()
                             .filter(result -> result.mutant().packageName().equals(name))
                             .toList(),

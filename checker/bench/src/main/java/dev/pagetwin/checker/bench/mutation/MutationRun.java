@@ -28,15 +28,18 @@ public final class MutationRun implements Callable<Integer> {
     @Parameters(paramLabel = "TARGET")
     private String targetName;
 
+    /** How many mutants to judge, chosen at random. */
     @Option(names = "--sample")
     private int sample = Integer.MAX_VALUE;
 
     @Option(names = "--seed")
     private long seed = 11;
 
+    /** The packages or classes to mutate; empty for all. */
     @Option(names = "--only", split = ",")
     private List<String> only = new ArrayList<>();
 
+    /** The most tests that a mutant gets from each group of tests. */
     @Option(names = "--runs")
     private int maxRuns = 15;
 
@@ -65,7 +68,8 @@ public final class MutationRun implements Callable<Integer> {
             require(maxRuns > 0, "--runs", maxRuns, "1 or more");
             require(floor >= 0 && floor <= 100, "--floor", floor, "0 to 100");
             double score = analyse(target()).score();
-            if (floor == 0 || score >= floor) {
+            boolean hasFloor = floor != 0;
+            if (!hasFloor || score >= floor) {
                 return ExitCode.PASS;
             }
             return reportAndReturn(
@@ -113,7 +117,9 @@ public final class MutationRun implements Callable<Integer> {
         return report;
     }
 
-    /** The mutants to judge: a random sample of those that {@code --only} allows, in their original order. */
+    /**
+     * The mutants to judge: a random sample from the packages and classes of {@code --only}, in their original order.
+     */
     private List<Mutant> choose(List<Mutant> mutants) {
         for (String name : only) {
             require(

@@ -28,7 +28,7 @@ final class ProbeWriter {
     /** The class with the probes that count its cost, and with a probe for each of these mutants. */
     static byte[] instrument(byte[] bytes, List<Mutant> mutants) {
         ClassTree tree = ClassTree.fromBytes(bytes);
-        // A probe shifts the indices of later instructions, so all sites are looked up first.
+        // A probe shifts the indices of later instructions, so the edits are collected first and applied at the end.
         List<Runnable> edits = new ArrayList<>();
         for (Mutant mutant : mutants) {
             InsnList code = tree.method(mutant.details().getId().getLocation())
@@ -66,13 +66,15 @@ final class ProbeWriter {
     /** Whether the instruction makes an array whose length is on top of the stack. */
     private static boolean allocatesArray(AbstractInsnNode site) {
         if (site instanceof MethodInsnNode call) {
+            // "I)" in the descriptor means that the last parameter is an int, which is the new length.
             return call.owner.equals("java/util/Arrays") && call.name.equals("copyOf") && call.desc.contains("I)");
         }
         return site.getOpcode() == Opcodes.NEWARRAY || site.getOpcode() == Opcodes.ANEWARRAY;
     }
 
     /**
-     * The whole probe of a mutant: the {@link #comparison}, with the mutant's number as the last argument of its call.
+     * Builds the probe of a mutant. {@link #comparison} gives code that ends in a call, and this method pushes the
+     * mutant's number as the last argument of that call.
      */
     private static InsnList probe(Mutant mutant, int opcode) {
         InsnList code = comparison(mutant.details().getMutator(), opcode);
@@ -89,7 +91,7 @@ final class ProbeWriter {
      */
     private static InsnList comparison(String mutator, int opcode) {
         if (mutator.contains("Boundary")) {
-            // The other conditional jumps compare one operand with zero.
+            // The jumps from IF_ICMPEQ on compare two ints. The jumps with lower opcodes compare one int with zero.
             boolean hasTwoOperands = opcode >= Opcodes.IF_ICMPEQ;
             return hasTwoOperands
                     ? call("differsIfEqual", "III", Opcodes.DUP2)
@@ -105,6 +107,7 @@ final class ProbeWriter {
                         "III",
                         Opcodes.DUP,
                         mutator.contains("True") ? Opcodes.ICONST_1 : Opcodes.ICONST_0);
+            // LCMP turns the long into an int, which is 0 only if the long is 0.
             case Opcodes.LRETURN ->
                 call("differsIfUnequal", "III", Opcodes.DUP2, Opcodes.LCONST_0, Opcodes.LCMP, Opcodes.ICONST_0);
             default -> call("differs", "I");

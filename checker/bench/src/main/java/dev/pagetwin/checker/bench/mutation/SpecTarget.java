@@ -71,8 +71,9 @@ final class SpecTarget implements MutationTarget {
     }
 
     /**
-     * Makes tests that each take the steps of a start, and then continue at random. Starts on large machines are
-     * skipped, since the invariants take quadratic time.
+     * Makes the tests of a group. A start is a preset (a size of the model) and some first steps, such as the
+     * counterexample of a seeded bug. Each test takes those steps, and then continues at random. Starts on large
+     * machines are skipped, since the invariants take quadratic time.
      */
     private static Group group(String name, List<SeededBugRun> starts, int runsPerStart) {
         List<Test> tests = new ArrayList<>();
@@ -80,7 +81,7 @@ final class SpecTarget implements MutationTarget {
             if (!ModelSize.isLarge(start.preset().bounds())) {
                 for (int run = 0; run < runsPerStart; run++) {
                     long seed = tests.size();
-                    tests.add(() -> failure(start, seed));
+                    tests.add(() -> findViolation(start, seed));
                 }
             }
         }
@@ -88,14 +89,15 @@ final class SpecTarget implements MutationTarget {
     }
 
     /** Runs one test, and returns the first violation of an invariant, or null. */
-    private static @Nullable String failure(SeededBugRun start, long seed) {
-        // Each run needs a new generator, since one caches operations that an earlier mutant may have built.
+    private static @Nullable String findViolation(SeededBugRun start, long seed) {
+        // Each run needs a new generator, since a generator caches operations, which an earlier mutant may have built.
         Generator.RandomRun random = new Generator(start.preset()).randomRun(seed);
         Oracle oracle = new Oracle();
         Machine machine = Machine.boot(start.preset().bounds());
         for (int step = 0; step < start.ops().size() + random.length(); step++) {
             Op op = step < start.ops().size() ? start.ops().get(step) : random.next(machine);
             Outcome outcome = op.apply(machine);
+            // The oracle returns the names of the violated invariants, first for the new state and then for the step.
             List<String> broken = oracle.judge(outcome.machine());
             broken.addAll(oracle.judge(new TakenStep(machine, op, outcome)));
             if (!broken.isEmpty()) {

@@ -31,9 +31,9 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.opentest4j.TestAbortedException;
 
 /**
- * The main class behind {@code chains.sh}. It measures how many seeded bugs plain jqwik finds, and how far it shrinks
- * them, without pagetwin's own search and shrinker. A chain is jqwik's random sequence of actions, which here are steps
- * on the specification and the faulty implementation side by side.
+ * The main class behind {@code chains.sh}. It measures how many seeded bugs (deliberate mistakes) jqwik alone finds,
+ * and how far it shrinks their failures, without pagetwin's own search and shrinker. A chain is jqwik's random sequence
+ * of actions, which here are steps on the specification and the faulty implementation side by side.
  *
  * <p>This class is also the jqwik test: for each bug and seed, {@link #main} launches JUnit on
  * {@link #followsTheSpecification}, and {@link Recorder} collects the result.
@@ -86,8 +86,8 @@ public final class ChainScore {
     }
 
     /**
-     * Draws bugs at random. Those of SPARC ADI are left out: their design has several bugs at once, so a failure need
-     * not come from the one that was drawn.
+     * Draws bugs at random. The bugs of SPARC ADI (memory tagging on SPARC) are left out. They share one design, so a
+     * failure could come from another bug than the drawn bug.
      */
     private static List<SeededBug> draw(int count, long drawSeed) {
         List<SeededBug> bugs = new ArrayList<>(SeededBugs.ALL);
@@ -133,6 +133,7 @@ public final class ChainScore {
     @Property
     @AddLifecycleHook(Recorder.class)
     void followsTheSpecification(@ForAll("chains") ActionChain<Twin> chain) {
+        // After the first failure, jqwik calls this method only to shrink the chain. Those calls are not tries.
         if (!hasFailed) {
             tries++;
         }

@@ -81,15 +81,15 @@ public abstract class Command implements Callable<Integer> {
         out().println(Json.text(document));
     }
 
-    /** Prints the verdict, unwrapped with --quiet. */
+    /** Prints the sentence with the verdict. With --quiet it stays on one line, and otherwise it is wrapped. */
     public void conclude(Verdict verdict, String sentence) {
         List<String> lines = root().quiet() ? List.of(sentence) : Wrap.words("", sentence);
         lines.forEach(line -> out().println(paint().verdict(verdict, line)));
     }
 
     /**
-     * Writes a counterexample, and returns whether that succeeded. If not, the error is reported at exit, and the
-     * counterexample is printed so that it is not lost, unless the output is JSON.
+     * Writes a counterexample, and returns whether that succeeded. If the write fails, the error is reported at exit.
+     * The counterexample is then printed so that it is not lost, except when the output is JSON.
      */
     public boolean tryWrite(Path file, Counterexample cex, boolean json) {
         boolean written = root().tryWrite(() -> CexFiles.write(file, cex));
@@ -99,7 +99,10 @@ public abstract class Command implements Callable<Integer> {
         return written;
     }
 
-    /** Declares that this command polls {@link #stop}, so a signal yields partial results. */
+    /**
+     * Declares that this command polls {@link #stop}. A signal such as Ctrl-C then only sets the stop flag, and the
+     * command can report its partial results.
+     */
     public void pollsStop() {
         root().interrupt().pollsStop();
     }
@@ -113,7 +116,7 @@ public abstract class Command implements Callable<Integer> {
         return ProgressReporter.of(root().progress(), work, err());
     }
 
-    /** The words of this command after "pagetwin", as reports name it. */
+    /** The name of this command in reports: the words after "pagetwin", such as "check" or "linux run". */
     public String name() {
         return spec().qualifiedName().split(" ", 2)[1];
     }

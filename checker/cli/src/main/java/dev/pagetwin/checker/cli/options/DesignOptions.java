@@ -81,6 +81,14 @@ public final class DesignOptions {
         return names.isEmpty() ? "--classpath" : "--design";
     }
 
+    private static boolean isBuiltIn(String designName) {
+        return Designs.named(designName) != null;
+    }
+
+    private static boolean isJavaFile(String designName) {
+        return DesignSource.isNamedBy(designName);
+    }
+
     private List<Path> classpathEntries() {
         return classpath.stream()
                 .flatMap(text -> ClassPath.parse(text).stream())
@@ -115,7 +123,7 @@ public final class DesignOptions {
             if (names.isEmpty()) {
                 throw new BadInput("--classpath without --design: expected the name of a class on it");
             }
-            if (names.stream().allMatch(name -> Designs.named(name) != null)) {
+            if (names.stream().allMatch(DesignOptions::isBuiltIn)) {
                 throw new BadInput(
                         "--classpath: has no effect with the built-in design " + designName + "; add --design CLASS");
             }
@@ -125,12 +133,13 @@ public final class DesignOptions {
         if (builtIn != null) {
             return builtIn;
         }
+        // A name without a dot is not a Java file, and is probably a misspelt built-in design.
         if (classpath.isEmpty() && !designName.contains(".")) {
             throw BadInput.unknown(
                     "--design", designName, "a design, a .java file or a class", Names.designs(), "list designs");
         }
         try {
-            UserDesign design = DesignSource.isNamedBy(designName)
+            UserDesign design = isJavaFile(designName)
                     ? UserDesign.load(source(designName), DesignSource.parametersIn(designName))
                     : UserDesign.load(designName, classpathEntries());
             loaded.add(design);
@@ -149,12 +158,12 @@ public final class DesignOptions {
     /** The value of {@code --design}, with the name of the compiled class in place of a Java file. */
     private String className() {
         String design = name();
-        return DesignSource.isNamedBy(design) ? source(design).className() + DesignSource.parametersIn(design) : design;
+        return isJavaFile(design) ? source(design).className() + DesignSource.parametersIn(design) : design;
     }
 
     /** The class path from which the design can be loaded, including the output of the compiler. */
     private List<Path> runtimeClasspath() {
-        return DesignSource.isNamedBy(name()) ? source(name()).classpath() : classpathEntries();
+        return isJavaFile(name()) ? source(name()).classpath() : classpathEntries();
     }
 
     /**
@@ -164,13 +173,13 @@ public final class DesignOptions {
      * @throws BadInput if the file cannot be compiled
      */
     public void compile(Progress progress, Consumer<Path> searched) {
-        if (DesignSource.isNamedBy(name())) {
+        if (isJavaFile(name())) {
             Path file = DesignSource.fileIn(name());
-            progress.at("compiling " + file, 0, 0);
+            progress.at("compiling " + file, /* done= */ 0, /* total= */ 0);
             compiled.computeIfAbsent(file, key -> DesignSource.compile(file, classpathEntries(), searched));
         }
         if (!names.isEmpty()) {
-            progress.at("loading " + name(), 0, 0);
+            progress.at("loading " + name(), /* done= */ 0, /* total= */ 0);
         }
     }
 
@@ -193,15 +202,16 @@ public final class DesignOptions {
     /**
      * The paths for {@code --watch}: the Java file, and the entries of the class path, which need not exist yet.
      *
-     * @throws BadInput if the options name no files that could change, or a Java file that no edit can make compile
+     * @throws BadInput if the options name no files that could change, or name a Java file that could not be compiled
+     *     whatever its text is
      */
     public List<Path> watchedPaths() {
         List<Path> paths = new ArrayList<>();
         classpath.forEach(text -> paths.addAll(ClassPath.places(text)));
-        if (DesignSource.isNamedBy(name())) {
+        if (isJavaFile(name())) {
             DesignSource.requireCompilable(DesignSource.fileIn(name()));
             paths.add(DesignSource.fileIn(name()));
-        } else if (classpath.isEmpty() || Designs.named(name()) != null) {
+        } else if (classpath.isEmpty() || isBuiltIn(name())) {
             throw new BadInput(
                     "--watch: has no files to watch; add --design FILE.java, or --design CLASS and --classpath");
         }
@@ -210,11 +220,11 @@ public final class DesignOptions {
 
     /**
      * Replays these step files once on a user's design, before the design is loaded for the real run. This helps a user
-     * who debugs the design: loading calls its hooks thousands of times, and would otherwise hit a breakpoint before
-     * the steps of interest do. See {@link Rehearsal}.
+     * who has set a breakpoint in the design. Loading calls the design's methods thousands of times, so without this
+     * replay the debugger would stop during loading, and not in the steps of interest. See {@link Rehearsal}.
      */
     public void rehearse(List<Path> files) {
-        if (names.size() == 1 && Designs.named(name()) == null) {
+        if (names.size() == 1 && !isBuiltIn(name())) {
             Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), null), files);
         }
     }
@@ -230,6 +240,6 @@ public final class DesignOptions {
         List<String> paths = runtimeClasspath().stream()
                 .map(path -> path.toAbsolutePath().toString())
                 .toList();
-        return new Remote(cluster, new DesignName(null, className(), paths, compare).shippedTo(cluster));
+        return new Remote(cluster, new DesignName(/* bug= */ null, className(), paths, compare).shippedTo(cluster));
     }
 }

@@ -45,7 +45,7 @@ public final class EngineOptions {
      * @throws BadInput if the engine is unknown or not built, its options are invalid, or the cluster cannot be reached
      */
     public @Nullable SearchCluster connect() {
-        return connect(null, null, null);
+        return connect(/* shards= */ null, /* checkpoint= */ null, /* checkpointInterval= */ null);
     }
 
     /**
@@ -69,6 +69,7 @@ public final class EngineOptions {
                             : "no such engine; use local or spark"));
         }
         try {
+            // 0 shards selects the default of the engine.
             return found.connect(new ClusterOptions(
                     master, shards == null ? 0 : shards, checkpoint, checkpointInterval, settings()));
         } catch (ClusterException e) {

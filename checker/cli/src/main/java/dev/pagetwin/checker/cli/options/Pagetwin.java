@@ -51,7 +51,7 @@ public final class Pagetwin implements Callable<Integer> {
     private @Nullable CommandSpec spec;
 
     private final Interrupt interrupt;
-    private final List<String> unwritten = new ArrayList<>();
+    private final List<String> writeErrors = new ArrayList<>();
 
     public Pagetwin(Interrupt interrupt) {
         this.interrupt = interrupt;
@@ -67,14 +67,14 @@ public final class Pagetwin implements Callable<Integer> {
             writer.run();
             return true;
         } catch (BadInput e) {
-            unwritten.addAll(e.lines());
+            writeErrors.addAll(e.lines());
             return false;
         }
     }
 
     /** The error messages for files that could not be written. Callers may add to the list; it is printed at exit. */
     public List<String> unwritten() {
-        return unwritten;
+        return writeErrors;
     }
 
     public boolean stackTrace() {

@@ -36,7 +36,7 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
         return total == 0 ? 0 : Math.min(100, 100 * done / total);
     }
 
-    /** A reporter labelled {@code work}. */
+    /** Creates a reporter. {@code work} is the label of its output, such as the name of the command. */
     public static ProgressReporter of(Style style, String work, PrintWriter err) {
         return switch (style) {
             case AUTO -> of(Terminal.present() ? Style.BAR : Style.PLAIN, work, err);
@@ -90,12 +90,13 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
             try {
                 for (long delayMs = FIRST_LINE_DELAY_MS; ; delayMs = LINE_INTERVAL_MS) {
                     Thread.sleep(delayMs);
-                    Update now = latest;
-                    if (now != null) {
-                        String amount = now.total() == 0
+                    Update update = latest;
+                    if (update != null) {
+                        boolean isTotalUnknown = update.total() == 0;
+                        String amount = isTotalUnknown
                                 ? TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s, "
-                                : percent(now.done(), now.total()) + "%, ";
-                        err.println(work + ": " + amount + now.activity());
+                                : percent(update.done(), update.total()) + "%, ";
+                        err.println(work + ": " + amount + update.activity());
                         err.flush();
                     }
                 }
@@ -140,7 +141,8 @@ public abstract class ProgressReporter implements Progress, AutoCloseable {
                 shown = startBar();
                 bar = shown;
             }
-            if (total == 0) {
+            boolean isTotalUnknown = total == 0;
+            if (isTotalUnknown) {
                 shown.maxHint(INDEFINITE);
             } else {
                 shown.maxHint(100);
