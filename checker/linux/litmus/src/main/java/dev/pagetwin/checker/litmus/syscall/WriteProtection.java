@@ -18,34 +18,40 @@ import java.util.stream.LongStream;
  * <p>The protection lasts for as long as the page's contents do, even if they are zeros. A write to a protected page is
  * a userfault. In asynchronous mode the write takes place instead, and ends the protection. The specification does not
  * know whether a page of zeros or of the file has a PTE, so several rules allow both.
+ *
+ * <p>A {@link Page} of the specification is the set of all {@link Value}s that the page may hold. {@code page.now()}
+ * returns that set, and {@code page.or(values)} adds further possibilities. {@code seen.mayFail()} means that an
+ * injected failure or a concurrent truncation has allowed the call to fail.
  */
 final class WriteProtection {
     private static final BiPredicate<Memory, Call> REGISTERED = Rule.every(vma -> vma.has(Flag.UFFD_WP));
 
-    /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). In plain mode it skips empty anonymous PTEs. */
+    /** {@code UFFDIO_WRITEPROTECT} ({@code mwriteprotect_range}). By default it skips empty anonymous PTEs. */
     static final Rule PROTECT = Rule.changing(
             REGISTERED,
             (memory, call) ->
                     memory.update(call.range(), page -> protect(page, call.has(Arg.WP), skipsEmpty(memory, page))));
 
     /**
-     * {@code PM_SCAN_WP_MATCHING} for the written pages, whose number it returns. Releases differ in whether an empty
-     * PTE is one.
+     * {@code PM_SCAN_WP_MATCHING}, which protects the written pages again and returns their number. Kernel releases
+     * differ in whether an empty PTE counts as a written page.
      */
     static final Rule SCAN = new Rule(
                     REGISTERED,
                     Rule.ALWAYS,
                     WriteProtection::reportsWrites,
-                    Rule.eachPage(page -> protect(page, true, /* skipsEmpty= */ true)))
+                    Rule.eachPage(page -> protect(page, /* on= */ true, /* skipsEmpty= */ true)))
             .requiring((memory, call) -> async(memory));
 
     /**
-     * The number of pages with pagemap's uffd-wp bit. It can tell that pages of zeros had PTEs, and so are protected.
+     * Counts the pages with pagemap's uffd-wp bit. The count can reveal whether pages of zeros had PTEs when they were
+     * protected, and so whether the protection took effect.
      */
     static final Rule COUNT = Rule.observing(REGISTERED, WriteProtection::count).limitedTo(Rule::noInjection);
 
     private WriteProtection() {}
 
+    /** Whether the program uses asynchronous write protection. */
     static boolean async(Memory memory) {
         return memory.setup().is(Arg.TRACKING, "async");
     }
@@ -90,30 +96,33 @@ final class WriteProtection {
         Page changed = page.or(page.now()).map(value -> value.protect(on));
         boolean mayBeEmpty = Sets.any(
                 page.now(),
-                value -> !value.writeProtected() && (value.anon() == null || Content.ZERO.equals(value.anon())));
+                value -> !value.writeProtected() && hasNoPrivateData(value));
         return skipsEmpty && mayBeEmpty ? changed.or(Set.of(Value.fresh(page.vma()))) : changed;
     }
 
     /**
-     * Checks the number of protected pages. If that is the least or the greatest possible, it settles every doubtful
-     * page.
+     * Checks the number of protected pages. For some pages the specification allows both states. If the kernel reports
+     * the least possible number, all these pages must be unprotected. If it reports the greatest, they must all be
+     * protected. In both cases the returned memory keeps only that state.
      */
     private static Memory count(Memory memory, Call call, Observation seen) throws Violation {
         long min = call.len() - pagesThatMayBe(/* writeProtected= */ false, memory, call.range());
         long max = pagesThatMayBe(/* writeProtected= */ true, memory, call.range());
         long found = seen.result();
-        if (seen.mayFail() || min < found && found < max) {
+        boolean leavesPagesUndecided = min < found && found < max;
+        if (seen.mayFail() || leavesPagesUndecided) {
             return memory;
         }
         if (found != min && found != max) {
             List<Long> allowed = LongStream.rangeClosed(min, max).boxed().toList();
             throw new Violation(
-                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, 0, 0, found, allowed),
+                    new Violation.Mismatch(Violation.Kind.WRONG_RESULT, /* page= */ 0, /* granule= */ 0, found, allowed),
                     "write-protected pages: found " + Errno.text(found) + ", expected " + min
                             + (min < max ? " to " + max : ""));
         }
+        boolean allProtected = found == max;
         return memory.update(call.range(), page -> {
-            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == (found == max));
+            Set<Value> left = Sets.filter(page.now(), value -> value.writeProtected() == allProtected);
             return left.isEmpty() ? page : new Page(page.vma(), left);
         });
     }
@@ -127,11 +136,18 @@ final class WriteProtection {
                 .mapToObj(i -> memory.page(call.range().page(i)).now())
                 .filter(values -> !Sets.any(
                         values,
-                        value -> value.writeProtected() || value.anon() == null || Content.ZERO.equals(value.anon())))
+                        value -> value.writeProtected() || hasNoPrivateData(value)))
                 .count();
-        return seen.result() >= (seen.mayFail() ? 0 : written) ? memory : Rule.returns(written, memory, seen);
+        long leastResult = seen.mayFail() ? 0 : written;
+        // Rule.returns reports the mismatch.
+        return seen.result() >= leastResult ? memory : Rule.returns(written, memory, seen);
     }
 
+    /** Whether the page has no anonymous contents, or only zeros. Then its PTE may be empty. */
+    private static boolean hasNoPrivateData(Value value) {
+        return value.anon() == null || Content.ZERO.equals(value.anon());
+    }
+    
     private static long pagesThatMayBe(boolean writeProtected, Memory memory, Range range) {
         return IntStream.range(0, range.len())
                 .filter(i ->

@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>claim</em> is an assertion of the test about its outcomes. A <em>design</em> is an implementation of
  * pagetwin's model. Results with equal <em>signatures</em> are counted as one failure. A result is <em>beyond the
- * model</em> if it is inconclusive only because of a limit of pagetwin.
+ * model</em> if it is inconclusive only because of a limit of pagetwin. A <em>fact</em> is a property of the memory's
+ * state that a test can ask for. A <em>case</em> is one combination of the test's parameters.
  */
 public sealed interface LitmusEvidence {
     /** The name of the result in reports. */
@@ -89,7 +90,7 @@ public sealed interface LitmusEvidence {
             return openClaims.stream().filter(TestResult::isNewFailure).findFirst();
         }
 
-        /** Why the test is inconclusive for a reason other than a limit of the model. Empty if it is not. */
+        /** Why the test is inconclusive, if the reason is not a limit of the model. Otherwise empty. */
         Optional<String> obstacle() {
             if (interrupted) {
                 return Optional.of("interrupted");
@@ -97,7 +98,7 @@ public sealed interface LitmusEvidence {
             if (table.unanswered() > 0) {
                 return Optional.of("no outcome for " + Phrases.count(table.unanswered(), "case") + " of " + test());
             }
-            return firstClaim(claim -> claim.isInconclusive() && !claim.isBeyondModel());
+            return firstClaimMessage(claim -> claim.isInconclusive() && !claim.isBeyondModel());
         }
 
         /**
@@ -105,10 +106,10 @@ public sealed interface LitmusEvidence {
          * empty.
          */
         Optional<String> unknown() {
-            return firstClaim(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.runsLeftOut));
+            return firstClaimMessage(TestResult::isBeyondModel).or(() -> Optional.ofNullable(limits.runsLeftOut));
         }
 
-        private Optional<String> firstClaim(Predicate<TestResult> chosen) {
+        private Optional<String> firstClaimMessage(Predicate<TestResult> chosen) {
             return openClaims.stream().filter(chosen).map(TestResult::message).findFirst();
         }
 
@@ -121,8 +122,8 @@ public sealed interface LitmusEvidence {
         }
 
         /**
-         * Whether the test is skipped because the model lacks a fact. It is not if it has claims and all of them hold,
-         * since the lacking fact is then only in a {@code show} line.
+         * Whether the test is skipped because the model lacks a fact. A test whose claims all hold is not skipped: no
+         * claim needs the missing fact then, and only a {@code show} line asks for it.
          */
         boolean asksOnlyForLackedFacts() {
             boolean claimsHold = openClaims.isEmpty()
@@ -162,7 +163,10 @@ public sealed interface LitmusEvidence {
         }
     }
 
-    /** The table of several designs or kernels, with the results of its columns. */
+    /**
+     * The outcomes of one test on several designs or kernels. The table has one column for each design or kernel, and
+     * {@code columns} holds their results.
+     */
     record JointOutcomes(JointTable table, List<ColumnResult> columns) implements LitmusEvidence {
         /** The results of all columns, without their headings. */
         List<TestResult> results() {
@@ -178,7 +182,7 @@ public sealed interface LitmusEvidence {
         public String message() {
             StringJoiner message = new StringJoiner("; ");
             if (failure().isEmpty()) {
-                open().ifPresent(column -> message.add(column.message()));
+                open().ifPresent(inconclusive -> message.add(inconclusive.message()));
             }
             message.add(table.summary());
             headings(TestResult::isNewFailure).ifPresent(names -> message.add("it fails on " + names));
@@ -186,7 +190,10 @@ public sealed interface LitmusEvidence {
             return message.toString();
         }
 
-        /** The headings of the columns in which the test has such a verdict; empty if there is none. */
+        /**
+         * Joins the headings of the columns whose result for this test matches {@code verdict}. Empty if no column
+         * matches.
+         */
         private Optional<String> headings(Predicate<TestResult> verdict) {
             return columns.stream()
                     .filter(column -> column.isOfTest(table.test().name()) && verdict.test(column.result()))
@@ -208,6 +215,7 @@ public sealed interface LitmusEvidence {
         Optional<TestResult> open() {
             return results().stream()
                     .filter(TestResult::isInconclusive)
+                    // False sorts before true.
                     .min(Comparator.comparing(TestResult::isBeyondModel));
         }
 

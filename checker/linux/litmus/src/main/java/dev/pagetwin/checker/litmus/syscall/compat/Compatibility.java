@@ -76,7 +76,8 @@ public final class Compatibility {
     }
 
     /**
-     * Finds the first difference in the first {@code calls} calls. Returns null if it is acceptable, or none exists.
+     * Finds the first difference in the first {@code calls} calls, and returns it as a violation. Returns null if the
+     * difference is acceptable, or if the runs do not differ.
      */
     private static @Nullable Violation judgeFirstDifference(
             Program program, List<Observation> base, List<Observation> patched, int calls) {
@@ -112,7 +113,7 @@ public final class Compatibility {
         return null;
     }
 
-    /** Whether a call with a tagged address has succeeded, and has failed on the base. */
+    /** Whether the patched kernel has accepted a tagged address that the base has refused. */
     public static boolean dropsRefusal(Call call, Mismatch difference) {
         if (!call.tagsAddress()) {
             return false;
@@ -154,15 +155,21 @@ public final class Compatibility {
     }
 
     /**
-     * Whether a different result is acceptable. It is if the base has failed, or if both have succeeded without a short
-     * read. A new error is acceptable only if it shows a free choice of the kernel, as userfaultfd shows whether a page
-     * of zeros exists, and whether a folio can be split.
+     * Whether a different result is acceptable. There are three cases:
+     *
+     * <ul>
+     *   <li>The call has failed on the base: any result is acceptable.
+     *   <li>The call has succeeded on both kernels: any result is acceptable, except a short read of pagemap.
+     *   <li>The call fails only on the patched kernel: the error must come from a free choice of the kernel. For
+     *       example, userfaultfd returns EEXIST if the kernel has chosen to populate a page of zeros.
+     * </ul>
      */
     private static boolean allowsResult(Program program, Call call, Mismatch result) {
-        if (baseValue(result) < 0 || result.found() >= 0) {
+        boolean isNewError = baseValue(result) >= 0 && result.found() < 0;
+        if (!isNewError) {
             return !isShortRead(call, result);
         }
-        List<String> errors = switch (call.type()) {
+        List<String> acceptableErrors = switch (call.type()) {
             case UFFD_COPY, UFFD_ZERO, UFFD_POISON -> List.of("EEXIST", "EAGAIN");
             // A child's VMA stays registered with the inherited userfaultfd until a fault makes the handler
             // unregister it. Which pages fault is the kernel's choice.
@@ -178,7 +185,7 @@ public final class Compatibility {
                         : List.of();
             default -> List.of();
         };
-        return errors.contains(Errno.text(result.found()));
+        return acceptableErrors.contains(Errno.text(result.found()));
     }
 
     /**
@@ -205,12 +212,15 @@ public final class Compatibility {
         SyscallOracle oracle = SyscallOracle.initial(checkedSetup);
         for (int i = 0; i < program.calls().size(); i++) {
             Step step = new Step(program.calls().get(i));
+            // No prediction means that the specification does not define this call in this state.
             if (step.predict(oracle.memory()) == null) {
                 return dependsOnZeroPage(program, onBase, difference);
             }
             try {
                 oracle = oracle.after(step, List.of(patched.get(i)));
             } catch (Violation violation) {
+                // If the specification rejects the last call, the difference is a regression. If it rejects an earlier
+                // call, it cannot judge the last call.
                 boolean isEarlierCall = i + 1 < program.calls().size();
                 return isEarlierCall && dependsOnZeroPage(program, onBase, difference);
             }
@@ -239,6 +249,7 @@ public final class Compatibility {
             // it.
             return mayBeDiscarded ? (readsHandlersData || readsZero) : (readsHandlersData && readsZero);
         }
+        // An access raises a userfault only if the page is not mapped. The kernel may leave these pages unmapped.
         boolean mayBeMissing = mayBeDiscarded
                 || onBase.content().equals(Content.ZERO)
                 || mayHaveAffected(program, page, call -> call.is(Arg.MODE, "minor"));
@@ -257,8 +268,8 @@ public final class Compatibility {
     }
 
     /**
-     * Whether a call that {@code wanted} accepts was made on these pages in any process, or on pages that may have
-     * moved or grown to there.
+     * Whether the program makes a {@code wanted} call that may affect these pages. The call can be in any process. It
+     * also counts if it was made on other pages that later moved or grew to this place.
      */
     static boolean mayHaveAffected(Program program, Range pages, Predicate<Call> wanted) {
         BitSet affected = new BitSet();

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * @param type the call in the specification, which defines its arguments and its effect
  * @param manPage such as {@code madvise(2)}; empty if there is none
  * @param weight how often the call is drawn; slow calls are rare
- * @param family the name of a group of calls that work on the same state, or empty. A random program stresses one such
- *     group
+ * @param family the name of a group of calls that work on the same state, or empty. Each random program stresses one
+ *     family
  * @param nameInSignature the call's name in the signature by which equal failures are recognised. Calls with the same
  *     effect share a name, through the option {@code as=}
  * @param simpler the call that the shrinker tries in its place, or the call itself
@@ -57,7 +57,7 @@ public record CallRow(
         RARE,
         /** Strategies seldom choose the call, and the shrinker drops it first. */
         SLOW,
-        /** The call is so common that a baseline of known failures never lists it as a prerequisite of one. */
+        /** The call is so common that a baseline of known failures never lists it as a prerequisite of a failure. */
         ORDINARY,
         /** The call discards the state of its pages. */
         DESTRUCTIVE,
@@ -76,11 +76,14 @@ public record CallRow(
         /** No page state shows the call's effect, so the search remembers that it was made. */
         UNOBSERVABLE,
         /**
-         * The call works on all of the machine's memory. So what it counts and costs depends on where the boot has put
-         * things.
+         * The call works on all of the machine's memory. Its effect on the counters, and its cost, therefore vary with
+         * the physical layout of memory after each boot.
          */
         MACHINE_WIDE,
-        /** Which pages the call takes depends on the boot, so only its result is compared with the base. */
+        /**
+         * The pages that the call picks vary from boot to boot. So only its return value is compared with the unpatched
+         * kernel.
+         */
         NOT_COMPARED
     }
 
@@ -147,10 +150,11 @@ public record CallRow(
         static Weight parse(String text) {
             List<Case> cases = new ArrayList<>();
             for (String word : words(text)) {
+                // "unchecked+files:6" splits into the conditions and, last, the weight.
                 String[] parts = word.split("[+:]");
                 List<Condition> conditions = Stream.of(parts)
                         .limit(parts.length - 1)
-                        .map(name -> Condition.valueOf(constant(name)))
+                        .map(name -> Condition.valueOf(constantName(name)))
                         .toList();
                 cases.add(new Case(conditions, Integer.parseInt(parts[parts.length - 1])));
             }
@@ -158,9 +162,9 @@ public record CallRow(
         }
 
         /** Returns the weight of the first case whose conditions a program meets, or else 0. */
-        public int in(Set<Condition> program) {
+        public int in(Set<Condition> metConditions) {
             for (Case candidate : cases) {
-                if (program.containsAll(candidate.conditions())) {
+                if (metConditions.containsAll(candidate.conditions())) {
                     return candidate.weight();
                 }
             }
@@ -185,7 +189,7 @@ public record CallRow(
                 String[] option = word.split("=");
                 options.put(option[0], option[1]);
             } else {
-                flags.add(Flag.valueOf(constant(word)));
+                flags.add(Flag.valueOf(constantName(word)));
             }
         }
         return new CallRow(
@@ -207,7 +211,8 @@ public record CallRow(
         return text.isEmpty() ? List.of() : List.of(text.split(" +"));
     }
 
-    private static String constant(String word) {
+    /** Turns a word of the file into the name of an enum constant: {@code no-injection} into {@code NO_INJECTION}. */
+    private static String constantName(String word) {
         return word.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 }

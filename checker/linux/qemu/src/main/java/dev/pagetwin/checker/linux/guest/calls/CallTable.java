@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code needs}: a kernel {@link Feature} without which the call cannot be made;
- *   <li>{@code probe}: a feature that is only tested for;
+ *   <li>{@code probe}: a feature whose presence is detected, but that the call can do without;
  *   <li>{@code builds}: a way in which the search uses the call to reach new page states;
  *   <li>{@code after}: the calls that must precede it for it to succeed.
  * </ul>
@@ -59,8 +59,8 @@ public final class CallTable {
     /**
      * Parses the text of {@code calls.txt}.
      *
-     * @throws IllegalArgumentException if a line is malformed, or the rows are not those of {@link CallType} in its
-     *     order
+     * @throws IllegalArgumentException if a line is malformed, or the rows do not match the constants of
+     *     {@link CallType} in their order
      */
     static CallTable parse(String text) {
         CallTable table = new CallTable();
@@ -109,11 +109,14 @@ public final class CallTable {
                 .add(type);
     }
 
-    /** Defines a feature from the columns name, probe program and counter. A lone name only refers to a feature. */
+    /**
+     * Defines a feature from up to three columns: its name, the program that detects it, and a vmstat counter that this
+     * program must raise. A line with only a name refers to a feature that is defined elsewhere, and adds nothing.
+     */
     private void addFeature(List<String> columns) {
         if (columns.size() > 1) {
             String counter = columns.size() > 2 ? columns.get(2) : "";
-            features.add(new Feature(columns.get(0), columns.get(1), counter, use -> false));
+            features.add(new Feature(columns.get(0), columns.get(1), counter, /* needed= */ use -> false));
         }
     }
 
@@ -144,7 +147,10 @@ public final class CallTable {
         return List.copyOf(TABLE.builders);
     }
 
-    /** All features in the order of probing: first those of arguments, then those of calls. */
+    /**
+     * All features in the order in which they are detected: first the features that arguments need, then the features
+     * that calls need.
+     */
     public static List<Feature> features() {
         return List.copyOf(TABLE.features);
     }

@@ -20,13 +20,19 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** Why a feature is missing. */
     public record Reason(String text, Cause cause) {
-        /** How the probe of a feature has ended. */
+        /**
+         * How the feature's probe has ended. The probe is the small program that tests whether the kernel has the
+         * feature.
+         */
         public enum Cause {
             /** The kernel does not know the request, or the probe could not be tried. */
             UNAVAILABLE,
             /** The kernel knows the request, and forbids it. */
             FORBIDDEN,
-            /** A request of the executor's own has failed, so the kernel may have the feature. */
+            /**
+             * The executor, the program that makes the calls in the guest, has failed in a step of its own. So the
+             * kernel may still have the feature.
+             */
             UNFINISHED,
             /** The calls succeed, and do nothing. */
             NO_EFFECT
@@ -56,8 +62,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** The pages in a contpte block, which is the kernel's {@code CONT_PTES}. {@code pageSize} is in bytes. */
     public static int blockPages(int pageSize) {
-        int bits = Integer.numberOfTrailingZeros(pageSize);
-        return ContpteRule.blockSize(bits, bits);
+        int pageShift = Integer.numberOfTrailingZeros(pageSize);
+        return ContpteRule.blockSize(pageShift, pageShift);
     }
 
     /** The folio order of a contpte block. */
@@ -67,7 +73,8 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** The folio order of a PMD mapping. */
     public int pmdOrder() {
-        return Integer.numberOfTrailingZeros(pageSize / Long.BYTES);
+        int ptesPerTable = pageSize / Long.BYTES;
+        return Integer.numberOfTrailingZeros(ptesPerTable);
     }
 
     /**
@@ -99,6 +106,7 @@ public record Capabilities(String release, int pageSize, Map<Feature, Reason> mi
 
     /** A missing feature that a program needs, or null. */
     public @Nullable Feature lacks(Program program) {
+        // The setup is itself a call, whose arguments can need features.
         Feature feature = lacks(program.setup(), program.setup());
         for (Call call : program.calls()) {
             if (feature == null) {

@@ -40,14 +40,17 @@ public record Feature(String text, String probe, String counter, Predicate<Use> 
     /** A second CPU depends on QEMU, and has no probe. */
     public static final Feature TWO_CPUS = of("races on two CPUs", "", whenSet(Arg.CPUS));
 
-    /** Hibernation and gigantic pages need another guest, so a file of the kernel's tells whether it has them. */
+    /**
+     * Hibernation and gigantic pages need a guest with other RAM. So they have no probe, and are detected from files
+     * that the kernel provides.
+     */
     public static final Feature HIBERNATION = of("hibernation", "", whenOneOf(Arg.RAM, "large"));
 
     public static final Feature GIGANTIC = of("hugetlb of contiguous PMDs", "", whenOneOf(Arg.RAM, "gigantic"));
 
     /**
-     * The features that arguments need, in the order of probing. The swap devices come first, since each probe needs
-     * one.
+     * The features that arguments need, in the order of probing. The swap devices come first, since every probe needs a
+     * swap device.
      */
     static final List<Feature> OF_ARGUMENTS = List.of(
             ZRAM,

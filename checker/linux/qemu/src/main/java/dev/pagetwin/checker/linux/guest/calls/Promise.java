@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param programs the programs that every check runs for the promise
  */
 public record Promise(String name, String text, String rule, String bug, String gap, List<Program> programs) {
-    /** Alternatives in a call, such as <code>{load,store}</code>. */
+    /** Alternatives in a call, such as <code>{load,store}</code>. The call is repeated for each alternative. */
     private static final Pattern CHOICE = Pattern.compile("\\{(.*?)}");
 
     /** Stands for the programs of {@link TaggedCalls} in a {@code run} line. */
@@ -60,6 +60,7 @@ public record Promise(String name, String text, String rule, String bug, String 
     }
 
     private static Promise parse(String block) {
+        // Splits into the name, the text, and the rest of the block.
         String[] heading = block.split(": |\n", 3);
         List<Program> programs = new ArrayList<>();
         for (String line : values(block, "run")) {
@@ -102,7 +103,7 @@ public record Promise(String name, String text, String rule, String bug, String 
         return Program.parse(String.join(";", calls));
     }
 
-    /** Returns a call for each combination of its choices. */
+    /** Returns one call for each combination of the alternatives in {@code call}. See {@link #CHOICE}. */
     private static List<String> expand(String call) {
         Matcher choice = CHOICE.matcher(call);
         if (!choice.find()) {

@@ -61,7 +61,7 @@ public final class Behaviour {
 
     private final List<PageState> pages = new ArrayList<>();
 
-    /** Whether a call works on all memory, so that the counters of the whole machine cannot be compared. */
+    /** Whether a call of the program works on all memory. Then the counters of the whole machine cannot be compared. */
     private final boolean machineWide;
 
     /**
@@ -110,17 +110,20 @@ public final class Behaviour {
                 PageState.of(program, trace, number).forEach(this::addPage);
                 addFiles(trace.text(number), "of " + Arg.MM.text(call.mm()), startCounters);
             } else {
-                addCall(call, completion.seen(), number == first ? "" : "after swap-out");
+                // The calls after the tested call read the pages back once they have been swapped out.
+                String when = number == first ? "" : "after swap-out";
+                addCall(call, completion.seen(), when);
             }
         }
     }
 
-    /** Removes the observables that depend on where the boot has put things. */
+    /** Removes the observables that vary from boot to boot, even on the same kernel. */
     private void removeIncomparable(Program program, CallType tested) {
         if (!PageState.reportsSharing(program)) {
             values.keySet().removeIf(observable -> Smaps.HUGETLB_SHARING.contains(observable.name()));
         }
         if (CallTable.row(tested).has(CallRow.Flag.NOT_COMPARED)) {
+            // Keep only the return value of the tested call, and whether the program ended early.
             String result = RESULT_PREFIX + tested.text();
             values.keySet().removeIf(observable -> !observable.name().equals(result) && !observable.equals(EARLY_END));
         }
@@ -226,6 +229,7 @@ public final class Behaviour {
         for (String section : text.split("\f")) {
             List<String> lines = section.lines().toList();
             String file = lines.isEmpty() ? "" : lines.get(0);
+            // An empty section has no first line to skip.
             List<String> body = lines.subList(Math.min(1, lines.size()), lines.size());
             switch (file) {
                 case "range" -> range = body.get(0);
@@ -243,6 +247,10 @@ public final class Behaviour {
         }
     }
 
+    /**
+     * Adds one line of a statistics file, as the change since {@code startCounters}. A file that holds only a number
+     * gives its own name to the counter.
+     */
     private void addCounter(String file, String line, Map<String, Long> startCounters) {
         boolean hasNoKey = line.indexOf(' ') < 0;
         String name = hasNoKey ? file : key(line) + " in " + file;
@@ -262,14 +270,22 @@ public final class Behaviour {
         putUnlessIgnored(Category.COUNTER, name, where, text);
     }
 
+    /**
+     * Records a value, unless {@code ignored.txt} lists its name. An empty value and "0 kB" are left out too, so that
+     * they equal a missing observable.
+     */
     private void putUnlessIgnored(Category category, String name, String where, String value) {
         if (!value.isEmpty()
                 && !value.equals("0 kB")
-                && !IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test)) {
+                && !isIgnored(name)) {
             values.put(new Observable(category, name, where), value);
         }
     }
 
+    private static boolean isIgnored(String name) {
+        return IS_IGNORED.computeIfAbsent(name, IGNORED.asMatchPredicate()::test);
+    }
+    
     /** Returns a line of a /proc file up to its first colon or space. */
     static String key(String line) {
         int end = 0;

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * The states of the pages that a program has observed, in a form in which two kernels can be compared. Each page has a
- * set of facts, such as {@code PTE write yes} or {@code swap entry exclusive}. Frame and slot numbers are left out,
- * since they differ between kernels.
+ * set of <em>facts</em>, short texts that each state one property, such as {@code PTE write yes} or
+ * {@code swap entry exclusive}. Frame and slot numbers are left out, since they differ between kernels.
  *
  * @param visible the facts that a process can read, by process and page
  * @param internal the facts that only the QEMU plugin can read, by call, process and address. They are missing for a
@@ -28,6 +28,7 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
             for (PageState page : PageState.of(program, trace, number)) {
                 facts.visible.put(page.mm() + " " + page.page(), page.lastingFacts());
             }
+            // The plugin's snapshot of the kernel after this call. It is used only if the call reports on some pages.
             GuestState state = trace.states().get(number);
             if (state != null
                     && !PageState.reported(program.calls().get(number - 1)).isEmpty()) {
@@ -43,10 +44,13 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
         }
     }
 
-    /** The facts of one mapping: the flags of its frame, and the state of its swap slot or of its frame's slot. */
+    /**
+     * The facts of one mapping. A present page has the flags of its page frame. If the page is swapped out, or its
+     * frame has a swap slot, the facts also include the state of that slot.
+     */
     private static Set<String> factsOf(GuestState.Mapping mapping, GuestState state) {
         Set<String> facts = new TreeSet<>();
-        long entry = mapping.slot();
+        long swapEntry = mapping.slot();
         if (mapping.exclusive()) {
             facts.add("swap entry exclusive");
         }
@@ -55,11 +59,11 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
                 Stream.of(GuestState.Flag.values())
                         .filter(frame::is)
                         .forEach(flag -> facts.add("page " + Output.lower(flag)));
-                entry = frame.slot();
+                swapEntry = frame.slot();
             }
         }
         for (GuestState.Slot slot : state.slots()) {
-            if (slot.entry() == entry) {
+            if (slot.entry() == swapEntry) {
                 facts.add("swap count " + slot.count());
                 facts.add(slot.savedTags() ? "saved tags" : "no saved tags");
             }
@@ -84,9 +88,10 @@ public record ComparablePages(Map<String, Set<String>> visible, Map<String, Set<
     }
 
     private static void addDifferences(
-            Map<String, Set<String>> ours, Map<String, Set<String>> theirs, Set<String> differences) {
-        ours.forEach((place, now) -> {
-            Set<String> was = theirs.getOrDefault(place, now);
+            Map<String, Set<String>> patched, Map<String, Set<String>> unpatched, Set<String> differences) {
+        patched.forEach((place, now) -> {
+            // A page that the base lacks is compared with itself, and so adds nothing.
+            Set<String> was = unpatched.getOrDefault(place, now);
             now.stream().filter(fact -> !was.contains(fact)).forEach(fact -> differences.add("+" + fact));
             was.stream().filter(fact -> !now.contains(fact)).forEach(fact -> differences.add("-" + fact));
         });

@@ -28,7 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>For the last two, the resource {@code counters.txt} says how each counter may behave on a correct kernel. Paths
- * depend on the page size, so there is one catalog for each.
+ * depend on the page size, so there is one catalog for each page size.
+ *
+ * <p>A counter is a sum of {@link Term}s. Each term names a factor, a file, and the key of a number in that file. The
+ * empty key stands for a file that holds just one number. A counter's <em>quantity</em> is the name of what it counts.
  */
 final class CounterCatalog {
     static final int SMALLEST_PAGE_SIZE = 4096;
@@ -44,7 +47,7 @@ final class CounterCatalog {
     /**
      * The form that a name from the kernel must have. Others are dropped, since names end up in paths and C strings.
      */
-    private static final Pattern PLAIN_NAME = Pattern.compile("[\\w().-]+");
+    private static final Pattern SAFE_NAME = Pattern.compile("[\\w().-]+");
 
     private static final Pattern UNCOUNTED_SLABS =
             Pattern.compile(String.join("|", BootParameters.UNCOUNTED_SLABS).replace("*", ".*"));
@@ -98,10 +101,12 @@ final class CounterCatalog {
 
     /** Returns the value of each counter that a kernel has. The counters that identify a leak best come first. */
     Map<LeakCounter, Long> read(CounterFiles files) {
+        // Slab counts are exact only with slab debugging. If the file that tells is missing, it is assumed to be on.
         boolean countsSlabs = files.entries(LeakCounter.SLAB_DEBUGGING).getOrDefault("", 1L) != 0;
         Map<LeakCounter, Long> slabs = countsSlabs ? readSlabs(files) : Map.of();
         Map<LeakCounter, Long> values = new LinkedHashMap<>();
         for (LeakCounter counter : sums) {
+            // Some of the sums are slab counters. They take their value from slabinfo, but keep their early place.
             Long objects = slabs.get(counter);
             if (objects != null) {
                 values.put(counter, objects);
@@ -130,12 +135,15 @@ final class CounterCatalog {
         return slabs;
     }
 
-    /** Removes the colon or space from the end of each key, and drops the entries whose name is not plain. */
+    /**
+     * Removes the colon or space from the end of each key, and drops the entries whose name does not match
+     * {@link #SAFE_NAME}.
+     */
     private static Map<String, Long> withoutDelimiters(Map<String, Long> entries) {
         Map<String, Long> values = new LinkedHashMap<>();
         entries.forEach((key, value) -> {
             String name = key.substring(0, Math.max(0, key.length() - 1));
-            if (PLAIN_NAME.matcher(name).matches()) {
+            if (SAFE_NAME.matcher(name).matches()) {
                 values.put(name, value);
             }
         });
@@ -156,6 +164,7 @@ final class CounterCatalog {
         return !isDifference || counter.terms().stream().noneMatch(term -> isMissing(term, files));
     }
 
+    /** Whether the file of a term exists, but lacks a key that every kernel should have. */
     private static boolean isMissing(Term term, CounterFiles files) {
         Map<String, Long> entries = files.entries(term.path());
         return !entries.isEmpty()
@@ -171,7 +180,10 @@ final class CounterCatalog {
         return sum;
     }
 
-    /** See {@link LeakCounter#primary}. */
+    /**
+     * Whether a counter is one of the {@link CounterSums}, or a decrease that has a name of its own there. See
+     * {@link LeakCounter#primary}.
+     */
     boolean isPrimary(LeakCounter counter) {
         if (counter.direction() == Direction.DOWN) {
             return CounterSums.NAMED_FALLS.containsKey(counter.quantity());
@@ -187,6 +199,7 @@ final class CounterCatalog {
             if (counter.name().equals(name)) {
                 return counter;
             }
+            // Each counter has a second name for its decrease, which denotes the reversed counter.
             if (CounterSums.nameOfFall(counter.quantity()).equals(name)) {
                 return counter.reversed();
             }
@@ -201,7 +214,7 @@ final class CounterCatalog {
     /** Returns the counter of a slab cache or of a line in a statistics file, or null. */
     private static @Nullable LeakCounter slabOrStatisticsCounter(String quantity) {
         String name = quantity.split(" ", 2)[0];
-        if (!PLAIN_NAME.matcher(name).matches()) {
+        if (!SAFE_NAME.matcher(name).matches()) {
             return null;
         }
         for (StatisticsFile file : FILES) {

@@ -35,7 +35,7 @@ final class CounterFiles {
 
     /**
      * @param reader returns the text of the file with a path, which is empty if there is no such file
-     * @param console what the kernel printed while it settled
+     * @param console what the kernel printed while it finished its deferred work, before the files are read
      */
     CounterFiles(UnaryOperator<String> reader, String console) {
         this.reader = reader;
@@ -54,6 +54,7 @@ final class CounterFiles {
         }
         String[] words = wordsByPath.computeIfAbsent(
                 term.path(), path -> reader.apply(path).strip().split("\\s+"));
+        // The key of a column is one marker character, followed by the number of the word, counted from 1.
         int column = Integer.parseInt(term.key().substring(1));
         return column <= words.length ? number(words[column - 1]) : 0;
     }
@@ -98,6 +99,7 @@ final class CounterFiles {
         for (int i = negative ? 1 : 0; i < text.length() && Character.isDigit(text.charAt(i)); i++) {
             value = value * 10 + text.charAt(i) - '0';
         }
-        return negative ? -value : value << UNUSED_BITS >> UNUSED_BITS;
+        long signExtended = value << UNUSED_BITS >> UNUSED_BITS;
+        return negative ? -value : signExtended;
     }
 }

@@ -14,8 +14,9 @@ import java.util.Set;
 
 /**
  * Defines the leak counters that stand for a resource, such as swap slots or pinned pages. Most add up several of the
- * kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. {@link LeakCounter.Type} explains
- * "balanced" and "cached".
+ * kernel's counters: for example, swap slots are SwapTotal - SwapFree - SwapCached. A <em>balanced</em> counter returns
+ * to its old value after a program. A <em>cached</em> counter may grow for a while, but not for ever. See
+ * {@link LeakCounter.Type}.
  *
  * <p>Baselines and counterexamples record the names of these counters, so the names must not change.
  */
@@ -66,7 +67,8 @@ final class CounterSums {
     }
 
     static int pmdKilobytes(int pageSize) {
-        return pageSize / 1024 * (pageSize / Long.BYTES);
+        int ptesPerTable = pageSize / Long.BYTES;
+        return pageSize / 1024 * ptesPerTable;
     }
 
     private static List<LeakCounter> ofPagesAndSwap() {
@@ -83,7 +85,7 @@ final class CounterSums {
                 balanced("mapped file pages", vmstat("mapped"), vmstat("shmem_pmdmapped")),
                 balanced("THPs", vmstat("anon_transparent_hugepages"), vmstat("shmem_hugepages")),
                 pagesOfNodes(),
-                cached("page tables", vmstat("page_table_pages"), withoutKernelTables(1)),
+                cached("page tables", vmstat("page_table_pages"), withoutKernelTables(/* factor= */ 1)),
                 balanced(
                         "pins",
                         vmstat("foll_pin_acquired"),
@@ -97,18 +99,18 @@ final class CounterSums {
     }
 
     /** The two sizes of huge pages are in kB. */
-    private static List<LeakCounter> ofHugetlb(int contpte, int pmd) {
+    private static List<LeakCounter> ofHugetlb(int contpteKb, int pmdKb) {
         return List.of(
                 balanced(
                         "hugetlb pages",
-                        pool(contpte, "nr"),
-                        pool(contpte, "free").negated(),
-                        pool(pmd, "nr"),
-                        pool(pmd, "free").negated()),
-                balanced(RESERVATIONS, pool(contpte, "resv"), pool(pmd, "resv")),
-                balanced("bytes of hugetlb charged to the cgroup", hugetlbCharge(contpte, "current", "")),
-                balanced("bytes of hugetlb charged to node 0", hugetlbCharge(contpte, "numa_stat", "N0=")),
-                balanced("surplus hugetlb pages", pool(contpte, "surplus"), pool(pmd, "surplus")));
+                        hugetlbPool(contpteKb, "nr"),
+                        hugetlbPool(contpteKb, "free").negated(),
+                        hugetlbPool(pmdKb, "nr"),
+                        hugetlbPool(pmdKb, "free").negated()),
+                balanced(RESERVATIONS, hugetlbPool(contpteKb, "resv"), hugetlbPool(pmdKb, "resv")),
+                balanced("bytes of hugetlb charged to the cgroup", hugetlbCharge(contpteKb, "current", "")),
+                balanced("bytes of hugetlb charged to node 0", hugetlbCharge(contpteKb, "numa_stat", "N0=")),
+                balanced("surplus hugetlb pages", hugetlbPool(contpteKb, "surplus"), hugetlbPool(pmdKb, "surplus")));
     }
 
     /**
@@ -182,7 +184,7 @@ final class CounterSums {
     }
 
     /** A counter of the hugetlb pool with pages of this size. */
-    private static Term pool(int kilobytes, String counter) {
+    private static Term hugetlbPool(int kilobytes, String counter) {
         return new Term(1, "/sys/kernel/mm/hugepages/hugepages-" + kilobytes + "kB/" + counter + "_hugepages", "");
     }
 }

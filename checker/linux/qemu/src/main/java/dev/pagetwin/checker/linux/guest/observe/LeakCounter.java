@@ -46,7 +46,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         }
     }
 
-    /** The side on which a counter has left its start. */
+    /** Whether a counter has moved above or below its value at the start. */
     public enum Direction {
         UP,
         DOWN
@@ -106,15 +106,17 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
     }
 
     /**
-     * Whether this is one of the {@link CounterSums}, whose drift is always reported. One leak moves many of the
-     * kernel's counters, so the others are reported only if no primary one has drifted.
+     * Whether this is a <em>primary</em> counter: one of the {@link CounterSums}, whose drift is always reported. One
+     * leak moves many counters of the kernel. So the other counters are reported only if no primary counter has
+     * drifted.
      */
     public boolean primary() {
         return CounterCatalog.of(CounterCatalog.SMALLEST_PAGE_SIZE).isPrimary(this);
     }
 
     /**
-     * Whether one reading says little, since the counter also moves when the kernel starts a thread or fills a cache.
+     * Whether a single change of the counter does not prove a leak, because the counter also moves when the kernel
+     * starts a thread or fills a cache.
      */
     public boolean needsRepetition() {
         return type != Type.BALANCED || !primary();
@@ -137,12 +139,13 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         if (path.startsWith(CounterCatalog.ZRAM) && direction == Direction.UP && program.uses(Arg.RACE)) {
             return false;
         }
-        // A hugetlb program has no THP, but released kernels count some of its pages as THPs of their size.
+        // A hugetlb program has no THP, but released kernels count some hugetlb pages in the statistics for THPs of the
+        // same size.
         if (setup.has(Arg.HUGETLB) && path.startsWith(CounterCatalog.THP)) {
             return false;
         }
         // If kernel memory is charged, each new slab of any cache takes a kmalloc object for its cgroup pointers,
-        // and keeps it for as long as the slab is cached. Cached objects stay charged too.
+        // and keeps that object for as long as the slab is cached. Cached objects stay charged too.
         boolean movedByCharging = quantity.startsWith("kmalloc-") || quantity.equals(CounterSums.REMOVED_CHARGES);
         return !setup.has(Arg.KMEM) || !movedByCharging;
     }
@@ -172,6 +175,7 @@ public record LeakCounter(String quantity, Type type, Direction direction, List<
         return equals(ofSavedTags(pageSize)) ? message + ", the size of a page's saved tags" : message;
     }
 
+    /** The counter of the kmalloc cache from which the kernel allocates the saved MTE tags of a swapped-out page. */
     private static LeakCounter ofSavedTags(int pageSize) {
         int bytes = pageSize / BYTES_PER_TAG_BYTE;
         return CounterCatalog.slab("kmalloc-" + (bytes < 1024 ? Integer.toString(bytes) : bytes / 1024 + "k"));

@@ -16,8 +16,8 @@ import java.util.Set;
  * One page that an {@code observe} call has reported, and the <em>facts</em> that a litmus test may claim about it:
  * named values such as {@code present=yes} or {@code mapcount=2}.
  *
- * <p>Pagemap names only the frame that a PTE maps. A page may also have a frame in the swap cache or the page cache,
- * whose flags were then not read. Such facts are given as unknown, never as false.
+ * <p>Pagemap names only the frame that a PTE maps. A page that is not mapped may still have a frame in the swap cache
+ * or the page cache. The flags of that frame cannot be read, so its facts are reported as unknown, never as false.
  *
  * @param program the calls up to the {@code observe}
  * @param descriptor the raw value of the page's PTE, or of its PMD mapping
@@ -27,9 +27,13 @@ import java.util.Set;
 public record ObservedPage(Program program, PageState state, long descriptor, long frameOrSwapEntry, long order) {
     private static final int SWAP_TYPE_MASK = 0x1f;
 
-    /** Higher swap types than the guest's devices have are markers, migration entries and the like. */
+    /**
+     * The swap types below this number are real devices. Higher types encode PTE markers, migration entries and the
+     * like.
+     */
     private static final int SWAP_DEVICES = 16;
 
+    /** The calls that never start a read from swap. */
     private static final Set<CallType> NEVER_SWAP_IN = EnumSet.of(
             CallType.PAGEOUT,
             CallType.RECLAIM,
@@ -52,19 +56,21 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         Map<Integer, ObservedPage> pages = new LinkedHashMap<>();
         for (int i = 0; i < states.size(); i++) {
             PageState state = states.get(i);
+            // A hugetlb page covers 2^order base pages, and the trace has one descriptor for each base page.
+            int firstBasePage = state.page() << program.setup().get(Arg.HUGETLB);
             pages.putIfAbsent(
                     state.page(),
                     new ObservedPage(
                             soFar,
                             state,
-                            descriptors[state.page() << program.setup().get(Arg.HUGETLB)],
+                            descriptors[firstBasePage],
                             PageState.frameOrSwapEntry(trace, number, i),
                             PageState.folioOrder(trace, number, i)));
         }
         return List.copyOf(pages.values());
     }
 
-    /** A call of the page's process on this page alone. */
+    /** Returns a call of the given type, made by this page's process on just this page. */
     public Call call(CallType type) {
         return Call.of(type).with(Arg.MM, state.mm()).with(Arg.VA, state.page());
     }
@@ -76,17 +82,23 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
 
     /** Whether the page may belong to the file, which can hold a frame or a swap slot without any PTE. */
     public boolean mayBeOnlyInFile() {
+        // mincore(2) returns an error for an address without a VMA.
         boolean hasVma = state.resident() >= 0;
         if (state.has("present") || hasSwapEntry() || !hasVma) {
             return false;
         }
         // After an mremap, a mapping of the file may be anywhere.
-        boolean moves = program.calls().stream().anyMatch(call -> call.type() == CallType.MREMAP);
+        boolean mayHaveMoved = program.calls().stream().anyMatch(call -> call.type() == CallType.MREMAP);
         return program.calls().stream()
                 .filter(call -> call.is(Arg.MAP, "shared") || call.is(Arg.MAP, "private"))
-                .anyMatch(mmap -> moves || isInRangeOf(mmap));
+                .anyMatch(mmap -> mayHaveMoved || isInRangeOf(mmap));
     }
 
+    /** Whether the kernel has no pagemap and kpageflags. */
+    private boolean lacksPagemap() {
+        return order < 0;
+    }
+    
     private boolean isInRangeOf(Call call) {
         return call.va() <= state.page() && state.page() < call.range().end();
     }
@@ -100,13 +112,16 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return !state.has("present") && (state.has("resident") || mayBeUnderRead || mayBeOnlyInFile());
     }
 
-    /** Whether a call may have swapped a page out, and a later one may have begun a read that it did not wait for. */
+    /**
+     * Whether a read from swap may still be in progress. That takes one call that may swap a page out, and then a call
+     * that may start to read it back.
+     */
     private boolean mayBeReadingSwap() {
         if (program.setup().is(Arg.SWAP, "zram")) {
             return false; // zram reads synchronously
         }
-        // Under memory pressure, reclaim may run at any time. Otherwise it takes a call that is invisible to the
-        // program, such as a pageout.
+        // Under memory pressure, reclaim may run at any time. Without pressure, only a call such as pageout swaps pages
+        // out. Those calls are "invisible": they do not change what the program reads.
         boolean maybeSwappedOut = program.uses(Arg.LIMIT) || program.uses(Arg.RAM);
         for (Call call : program.calls()) {
             CallType type = call.type();
@@ -122,15 +137,16 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
     public Map<String, String> facts() {
         Map<String, String> ofPagemap = state.pagemapFacts();
         Map<String, String> ofFrame = frameFacts(state.has("present"));
-        if (order < 0) {
+        if (lacksPagemap()) {
             ofPagemap.replaceAll((name, value) -> Answer.UNKNOWN);
         }
         if (!PageState.reportsSharing(program) && state.has("present")) {
             ofPagemap.put("exclusive", Answer.UNKNOWN);
         }
-        if (order < 0 || mayHaveUnmappedFrame()) {
+        if (lacksPagemap() || mayHaveUnmappedFrame()) {
             ofFrame.replaceAll((name, value) -> Answer.UNKNOWN);
         }
+        // A swapped-out page that mincore(2) finds in memory must be in the swap cache.
         if (hasSwapEntry() && state.has("resident")) {
             ofFrame.put("swapcache", Answer.YES);
         }
@@ -141,7 +157,10 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
         return facts;
     }
 
-    /** The facts of the frame that was read or, without {@code hasFrame}, of a page that has none. */
+    /**
+     * The facts of the page's frame. If {@code hasFrame} is false, the node and the order are given as
+     * {@link Answer#NOTHING}.
+     */
     public Map<String, String> frameFacts(boolean hasFrame) {
         Map<String, String> facts = state.flagFacts();
         facts.put("mapcount", Long.toString(state.mapcount()));
@@ -152,7 +171,7 @@ public record ObservedPage(Program program, PageState state, long descriptor, lo
 
     /** The order of the folio that the page maps, as the value of a fact. */
     public String mappedOrder() {
-        if (order < 0) {
+        if (lacksPagemap()) {
             return Answer.UNKNOWN;
         }
         return state.has("present") ? Long.toString(order) : Answer.NOTHING;

@@ -68,7 +68,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final long EXCLUSIVE = 1L << 56;
     private static final long FRAME_OR_SWAP_ENTRY = (1L << 55) - 1;
 
-    /** With any page size, a smaller hugetlb page is a contpte block. */
+    /**
+     * The order of a PMD mapping with 4 KB pages. With any page size, a hugetlb page of a lower order is a contpte
+     * block.
+     */
     private static final int MIN_PMD_ORDER = 9;
 
     /** The page flags that ageing in the LRU lists does not change. */
@@ -80,7 +83,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     private static final Bits LASTING = Bits.parse(LASTING_FLAGS);
     private static final Bits FLAGS = Bits.parse(LASTING_FLAGS + " referenced=2 uptodate=3 lru=5 active=6 reclaim=9");
 
-    /** The named bits of a word: the mask of each by its name, and the union of those. */
+    /**
+     * The named bits of a 64-bit word. {@code masks} has the mask of each bit by name, and {@code mask} has all these
+     * bits set.
+     */
     private record Bits(Map<String, Long> masks, long mask) {
         /** Parses names and bit numbers, such as {@code valid=0 user=6}. */
         static Bits parse(String text) {
@@ -120,12 +126,18 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         }
     }
 
-    /** The pages that {@code observe} reports for a range. In a short range they repeat. */
+    /**
+     * The pages that {@code observe} reports for a range: the first, the middle and the last. In a short range these
+     * may be the same page.
+     */
     public static List<Integer> samples(int va, int len) {
         return List.of(va, va + len / 2, va + len - 1);
     }
 
-    /** The pages that a call reports. Empty unless it observes pages. */
+    /**
+     * The pages that a call reports: every page of its range with {@code view=each}, and three {@link #samples} for an
+     * {@code observe} without a view. Empty for all other calls.
+     */
     public static List<Integer> reported(Call call) {
         if (call.is(Arg.VIEW, "each")) {
             return IntStream.range(call.va(), call.va() + call.len()).boxed().toList();
@@ -150,10 +162,12 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         for (int i = 0; i < Math.min(pages.size(), words.length / WORDS); i++) {
             int page = pages.get(i);
             int firstWord = i * WORDS;
+            // A hugetlb page covers 2^order base pages, and the trace has one descriptor for each base page.
+            int firstBasePage = page << program.setup().get(Arg.HUGETLB);
             states.add(new PageState(
                     call.mm(),
                     page,
-                    reduce(descriptors[page << program.setup().get(Arg.HUGETLB)]),
+                    reduce(descriptors[firstBasePage]),
                     words[firstWord + PAGEMAP_WORD] & pagemapMask,
                     words[firstWord + FLAGS_WORD] & FLAGS.mask,
                     words[firstWord + COUNT_WORD],
@@ -184,7 +198,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
      * The frame number or the swap entry, as pagemap encodes it, of the first page that a call has reported; else 0.
      */
     public static long frameOrSwapEntry(Trace trace, int callNumber) {
-        return frameOrSwapEntry(trace, callNumber, 0);
+        return frameOrSwapEntry(trace, callNumber, /* nth= */ 0);
     }
 
     static long frameOrSwapEntry(Trace trace, int callNumber, int nth) {
@@ -201,8 +215,10 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         if ((descriptor & VALID) == 0) {
             return descriptor == 0 ? 0 : NON_PRESENT;
         }
+        // NON_PRESENT and BLOCK are markers of this class, so the descriptor's own bits in those places are dropped.
         long hardwareBits = descriptor & PTE.mask & ~(NON_PRESENT | BLOCK);
-        return (descriptor & PAGE_DESCRIPTOR) == 0 ? hardwareBits | BLOCK : hardwareBits;
+        boolean isBlock = (descriptor & PAGE_DESCRIPTOR) == 0;
+        return isBlock ? hardwareBits | BLOCK : hardwareBits;
     }
 
     /**
@@ -249,7 +265,8 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
     }
 
     /**
-     * The bits of the page's descriptor as facts. Under {@code PROT_NONE}, Linux keeps them where a valid PTE has them.
+     * The bits of the page's descriptor as facts. A {@code PROT_NONE} PTE is invalid for the hardware, but Linux keeps
+     * its other bits in their usual places. So it is decoded like a valid PTE.
      */
     Map<String, String> pteFacts(long descriptor) {
         boolean protNone = pte == NON_PRESENT && has("present");
@@ -264,7 +281,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return PAGEMAP.facts(pagemap);
     }
 
-    /** The lasting flags of the page's frame as facts. */
+    /** The {@link #LASTING_FLAGS} of the page's frame as facts. */
     Map<String, String> flagFacts() {
         Map<String, String> facts = LASTING.facts(flags);
         // Linux 6.12 reports KPF_KSM for every anonymous page.
@@ -272,7 +289,7 @@ public record PageState(int mm, int page, long pte, long pagemap, long flags, lo
         return facts;
     }
 
-    /** Each value by the name of its source. */
+    /** Each component as text, by the name of the file or system call that it was read from. */
     Map<String, String> values() {
         Map<String, String> values = new LinkedHashMap<>();
         values.put("PTE", PTE.text(pte));

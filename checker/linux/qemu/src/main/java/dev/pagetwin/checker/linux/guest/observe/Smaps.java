@@ -74,8 +74,8 @@ final class Smaps {
     }
 
     /**
-     * Returns the sum over the test range of each field that is given in kB. A field that only other VMAs have gets 0,
-     * which shows that the kernel has it.
+     * Returns the sum over the test range of each field that is given in kB. A field that occurs only in VMAs outside
+     * the range gets the sum 0, so the caller can see that the kernel has this field.
      */
     static Map<String, Long> totals(String range, List<String> lines) {
         TestRange testRange = TestRange.parse(range);
@@ -93,6 +93,7 @@ final class Smaps {
 
     private static Map<String, List<String>> valuesByField(TestRange range, List<String> lines) {
         Map<String, List<String>> fields = new LinkedHashMap<>();
+        // The description of the current VMA, or null while the lines belong to a VMA outside the test range.
         String vma = null;
         for (String line : lines) {
             if (startsVma(line)) {
@@ -108,7 +109,10 @@ final class Smaps {
         return fields;
     }
 
-    /** A VMA starts with its address, and a field with a capital letter. */
+    /**
+     * The first line of a VMA starts with a lower-case hexadecimal address. All other lines start with a capital
+     * letter.
+     */
     private static boolean startsVma(String line) {
         return Character.isDigit(line.charAt(0)) || Character.isLowerCase(line.charAt(0));
     }

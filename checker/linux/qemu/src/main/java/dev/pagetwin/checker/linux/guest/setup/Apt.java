@@ -49,7 +49,7 @@ final class Apt {
     /** A package version available from apt. */
     record PackageVersion(String name, String version) {}
 
-    /** One download: a line about it, and the count and total size of its packages. */
+    /** One download: a summary line for the user, the number of packages, and their total size. */
     record Fetched(String line, int packages, long bytes) {}
 
     static boolean available() {
@@ -103,7 +103,10 @@ final class Apt {
                 suite.word() + " at " + mirror.sites(sharedDirectory()).main() + ": cannot be fetched, ", reason);
     }
 
-    /** Chooses the exception by apt's own error line, which follows {@code opening} in the message. */
+    /**
+     * Returns an {@link ExpiredList} if apt's error line says so, and otherwise a general exception. The message is
+     * {@code opening} followed by that line.
+     */
     static SetupException failure(String opening, String errorLine) {
         String message = opening + errorLine;
         return errorLine.contains(EXPIRED) ? new ExpiredList(message) : new SetupException(message);
@@ -137,14 +140,15 @@ final class Apt {
     }
 
     /**
-     * Returns a keyring with the keys of Debian bookworm, which sign all that pagetwin fetches. The keyring of Ubuntu
-     * 22.04 lacks them. It can verify bullseye, though, so bullseye's keyring package is fetched, which has them.
+     * Returns a keyring with the keys of Debian bookworm, which sign everything that pagetwin fetches. Debian's keyring
+     * as shipped by Ubuntu 22.04 lacks these keys, but can verify bullseye. Bullseye's keyring package has the bookworm
+     * keys, so on such a host that package is fetched first.
      */
     private Path keyring() throws IOException {
-        Path host = mirror.keys(sharedDirectory());
+        Path hostKeys = mirror.keys(sharedDirectory());
         if (suite == Suite.BULLSEYE
-                || Files.readString(host, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
-            return host;
+                || Files.readString(hostKeys, StandardCharsets.ISO_8859_1).contains(Suite.BOOKWORM.word())) {
+            return hostKeys;
         }
         Path newer = sharedDirectory().resolve("newer-keys");
         if (!Files.exists(newer)) {
@@ -173,12 +177,13 @@ final class Apt {
                 "Acquire::Retries \"1\";",
                 "Acquire::http::Timeout \"20\";",
                 "Acquire::https::Timeout \"20\";"));
+        // The user has given --allow-expired.
         if (mirror.expired()) {
             lines.add("Acquire::Check-Valid-Until \"false\";");
         }
-        String host =
-                new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
-        host.lines()
+        // Copy the host's proxy settings.
+        String hostSettings = new Subprocess("apt-config", "dump").run(directory, TIMEOUT).out();
+        hostSettings.lines()
                 .filter(line -> line.matches("(?i)Acquire::https?::Proxy.*"))
                 .forEach(lines::add);
         return lines;
@@ -216,27 +221,28 @@ final class Apt {
         return packagesIn(plan.orThrow(suite.word() + ": "), "^Inst (\\S+) .*?\\((\\S+) ");
     }
 
-    /** Every version of the {@code linux-*} packages whose names match. A suite may have several versions of one. */
+    /**
+     * Every version of the {@code linux-*} packages whose names match. A suite may have several versions of a package.
+     */
     List<PackageVersion> named(Pattern names) {
         Stream<String> kernelPackages =
                 query("apt-cache pkgnames linux-", List.of()).lines();
-        return packagesIn(
-                query(
-                        "apt-cache show",
-                        kernelPackages.filter(names.asMatchPredicate()).toList()),
-                NAME_AND_VERSION);
+        List<String> matching = kernelPackages.filter(names.asMatchPredicate()).toList();
+        return packagesIn(query("apt-cache show", matching), NAME_AND_VERSION);
     }
 
     /**
-     * Follows a package's dependencies on other {@code linux-*} packages, and returns the newest versions of those
-     * whose names match, the package itself included. Empty if the package is unknown.
+     * Collects a package and the {@code linux-*} packages on which it depends, directly or not. Returns the newest
+     * version of each collected package whose name matches {@code names}. Empty if the package is unknown.
      */
     List<PackageVersion> withKernelDependencies(String name, Pattern names) {
         List<PackageVersion> found = new ArrayList<>();
         List<String> seen = new ArrayList<>(List.of(name));
+        // A breadth-first search: the loop appends to "seen" while it runs.
         for (int i = 0; i < seen.size(); i++) {
             String newest = query("apt-cache show --no-all-versions", List.of(seen.get(i)));
             packagesIn(newest, NAME_AND_VERSION).stream().limit(1).forEach(found::add);
+            // The line has the form "Depends: NAME (VERSION), NAME, ...".
             newest.lines()
                     .filter(line -> line.startsWith("Depends: "))
                     .flatMap(line -> Stream.of(line.split("[:,] ")))
@@ -281,7 +287,8 @@ final class Apt {
     /** Downloads packages with their dependencies, and replaces a directory with what the installer keeps of them. */
     Fetched install(List<String> names, Path target, Installer installer) {
         List<PackageVersion> wanted = new ArrayList<>(closure(names));
-        // The first named package goes to the front, since messages name that one.
+        // Messages name the first package of the list, so the first requested package is moved to the front. False
+        // sorts before true.
         wanted.sort(Comparator.comparing(offered -> !offered.name().equals(names.get(0))));
         return installExactly(wanted, target, installer);
     }

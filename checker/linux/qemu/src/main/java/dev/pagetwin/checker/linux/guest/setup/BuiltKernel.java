@@ -70,17 +70,16 @@ public record BuiltKernel(KernelCache cache) {
         boolean modulesArePackage = modules != null && KernelPackages.isPackage(modules);
         if (KernelPackages.isPackage(paths.get(0))) {
             KernelPackages packages = new KernelPackages(cache, modulesArePackage ? inputs : paths);
-            return validate(
-                    packages.image(),
-                    modules == null || modulesArePackage ? packages.modules() : modules,
-                    packages.config());
+            boolean modulesAreInPackages = modules == null || modulesArePackage;
+            return validate(packages.image(), modulesAreInPackages ? packages.modules() : modules, packages.config());
         }
         return at(paths.get(0), modules != null && modulesArePackage ? KernelPackages.unpack(cache, modules) : modules);
     }
 
+    /** Locates a kernel that is given as an image file or as a build tree. */
     private KernelImage at(Path path, @Nullable Path modules) {
         if (!Files.isDirectory(path)) {
-            return validate(path, modules, null);
+            return validate(path, modules, /* config= */ null);
         }
         Path image = Stream.of(BUILT, BUILT + ".gz")
                 .map(path::resolve)
@@ -144,9 +143,11 @@ public record BuiltKernel(KernelCache cache) {
     private static long declaredLength(byte[] image) {
         int header = (int) readUnsigned(image, PE_AT, Integer.BYTES);
         int sections = (int) readUnsigned(image, header + PE_SECTION_COUNT_AT, Short.BYTES);
-        int first = header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
+        int sectionTable = header + PE_HEADER_BYTES + (int) readUnsigned(image, header + PE_OPTIONAL_SIZE_AT, Short.BYTES);
         long end = 0;
-        for (int at = first; header > 0 && at < first + sections * SECTION_BYTES; at += SECTION_BYTES) {
+        boolean hasPeHeader = header > 0;
+        int endOfTable = sectionTable + sections * SECTION_BYTES;
+        for (int at = sectionTable; hasPeHeader && at < endOfTable; at += SECTION_BYTES) {
             long size = readUnsigned(image, at + SECTION_SIZE_AT, Integer.BYTES);
             long offset = readUnsigned(image, at + SECTION_OFFSET_AT, Integer.BYTES);
             end = Math.max(end, offset + size);
@@ -160,6 +161,6 @@ public record BuiltKernel(KernelCache cache) {
             return 0;
         }
         ByteBuffer view = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        return size == Short.BYTES ? view.getChar(at) : view.getInt(at) & 0xffffffffL;
+        return size == Short.BYTES ? Short.toUnsignedLong(view.getShort(at)) : Integer.toUnsignedLong(view.getInt(at));
     }
 }

@@ -27,9 +27,9 @@ final class Compiler {
             List.of("-O2", "-static", "-nostdlib", "-ffreestanding", "-fno-stack-protector", "-mgeneral-regs-only");
 
     /**
-     * A shell script that tests each tool as the builds of the kernel and the executor, and the reading of coverage,
-     * will use it. {@code $0} is the tools' prefix, {@code $1} the kernel's flags, and {@code $2} the executor's
-     * options.
+     * A shell script that tries out each tool. It imitates the three later uses: building the kernel, building the
+     * executor (the program that runs in the guest), and reading coverage. {@code $0} is the tools' prefix, {@code $1}
+     * the kernel's flags, and {@code $2} the executor's options.
      */
     private static final String TRIAL = """
             echo 'void _start(void) { asm(".arch armv8.5-a+memtag; ldg x0, [x0]"); }' >trial.c
@@ -76,6 +76,7 @@ final class Compiler {
      */
     static String version(Path compiler, Path scratch) {
         StringJoiner versions = new StringJoiner(", ");
+        // The first options ask gcc for its version. The second make gcc ask the linker.
         for (List<String> options :
                 List.of(List.of("--version"), List.of("-nostdlib", "-o", "/dev/null", "-Wl,--version"))) {
             List<String> command = new ArrayList<>(List.of(compiler.toString()));
@@ -106,7 +107,7 @@ final class Compiler {
     }
 
     /**
-     * Compiles and links a program in a temporary directory, so that no path gets into it.
+     * Compiles and links a program in a temporary directory, so that no path of the host ends up in the binary.
      *
      * @param sources the text of each file, by name
      * @throws SetupException with the compiler's first error
@@ -145,13 +146,14 @@ final class Compiler {
             Directories.delete(root.resolve(directory));
         }
         for (Path file : Directories.files(root)) {
+            // Link-time optimisation, Python scripts and the sanitizer libraries are not needed either.
             if (Directories.name(file).matches("lto1|.*-lto-dump.*|.*\\.pyc?|lib(asan|hwasan|lsan|tsan|ubsan)[._].*")) {
                 Files.delete(file);
             }
         }
         Path tools = Files.createDirectories(root.resolve("tools"));
         for (String tool : BINUTILS) {
-            wrap(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
+            writeLauncher(root, root.resolve("usr/bin/" + TRIPLET + tool), "", tools.resolve(TRIPLET + tool));
         }
         // gcc starts these programs itself, and -B makes it find their scripts. The option -wrapper would apply only to
         // the first program of a pipeline.
@@ -159,10 +161,10 @@ final class Compiler {
         for (Path file : Directories.files(root.resolve("usr"))) {
             String name = Directories.name(file).replace(TRIPLET, "");
             if (name.matches("cc1|collect2|as|ld")) {
-                wrap(root, file, "", start.resolve(name));
+                writeLauncher(root, file, "", start.resolve(name));
             }
         }
-        wrap(
+        writeLauncher(
                 root,
                 root.resolve("usr/bin/" + TRIPLET + "gcc"),
                 " -B\"$root/start\" --sysroot=\"$root/start\"",
@@ -170,7 +172,7 @@ final class Compiler {
     }
 
     /** Writes a script that runs a program with the bundled libraries, wherever the cache is moved. */
-    private static void wrap(Path root, Path program, String options, Path script) throws IOException {
+    private static void writeLauncher(Path root, Path program, String options, Path script) throws IOException {
         BundledPrograms.script(
                 script,
                 "root=\"${0%/*}/..\"",

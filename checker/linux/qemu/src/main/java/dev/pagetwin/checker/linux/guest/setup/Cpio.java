@@ -13,6 +13,7 @@ import org.apache.commons.compress.archivers.cpio.CpioConstants;
 
 /** Builds an initramfs: a cpio archive in "newc" format. */
 public final class Cpio {
+    // File modes in octal: the type of the file, and its permissions.
     private static final int DIRECTORY = 0040755;
     private static final int PROGRAM = 0100755;
     private static final int CONSOLE = 0020600;
@@ -40,7 +41,7 @@ public final class Cpio {
      * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
      */
     public Cpio directory(String path) {
-        addEntry(path, DIRECTORY, 0, 0, new byte[0]);
+        addEntry(path, DIRECTORY, /* major= */ 0, /* minor= */ 0, new byte[0]);
         return this;
     }
 
@@ -50,7 +51,7 @@ public final class Cpio {
      * @throws UncheckedIOException if the path is already in the archive, or the archive is finished
      */
     public Cpio file(String path, byte[] content) {
-        addEntry(path, PROGRAM, 0, 0, content);
+        addEntry(path, PROGRAM, /* major= */ 0, /* minor= */ 0, content);
         return this;
     }
 

@@ -23,6 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record GuestFiles(KernelCache cache) {
 
     private static final String UUID = "70616765-7477-496e-8000-000000000001";
+    /** Options of mke2fs that make its output reproducible. */
     private static final String IDENTITY = "-q -F -U " + UUID + " -E root_owner=0:0,hash_seed=" + UUID;
 
     /** With the features that {@link #workDisk} selects, all metadata is at the start of the image. */
@@ -38,6 +39,7 @@ record GuestFiles(KernelCache cache) {
         try {
             Map<String, byte[]> members = new LinkedHashMap<>();
             for (Path module : Modules.loadOrder(modules)) {
+                // Modules are named 0.ko, 1.ko and so on, in the order in which they must be loaded.
                 members.put(members.size() + ".ko", Directories.bytes(module));
             }
             members.put("init", Directories.bytes(executor));

@@ -23,7 +23,8 @@ public record KernelCache(Path root) {
      */
     public static KernelCache at(Path root) {
         try {
-            // A sandbox mounts paths by name, and finds its working directory only under the real one.
+            // The sandbox mounts directories under the given paths. It finds its working directory only if these paths
+            // contain no symbolic links.
             return new KernelCache(root.toFile().getCanonicalFile().toPath());
         } catch (IOException e) {
             throw Directories.failed(root, e);
@@ -39,7 +40,7 @@ public record KernelCache(Path root) {
         return at(CacheRoot.standard());
     }
 
-    /** The stock kernels that are set up, the oldest first. */
+    /** The stock kernels (Debian's prebuilt kernels) that are set up, the oldest first. */
     public List<KernelImage> kernels() {
         return Directories.directories(root.resolve("kernels")).stream()
                 .filter(directory -> Files.isRegularFile(directory.resolve("release")))

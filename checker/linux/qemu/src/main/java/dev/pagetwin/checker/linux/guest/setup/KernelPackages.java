@@ -20,8 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Finds the image, the modules and the config in the Debian packages of one kernel.
  *
  * <p>Older kernels are one package. Newer ones have the image in {@code linux-binary}, the modules in
- * {@code linux-modules} and the config in {@code linux-base}. If the user has not named the package with some part, it
- * is looked for in the directory of the first package, as a <em>sibling</em> whose name differs only in that kind.
+ * {@code linux-modules} and the config in {@code linux-base}. The word after {@code linux-} is the package's
+ * <em>kind</em>. If the user's packages lack a part, this class looks for a <em>sibling</em> of the first package: a
+ * file in the same directory whose name differs only in the kind.
  */
 final class KernelPackages {
     /** The prefix before the release in the name of a package's file. */
@@ -92,12 +93,11 @@ final class KernelPackages {
         return files(root, IMAGE).findFirst().orElseThrow();
     }
 
-    /** The directory below which the modules are. Null if the kernel is one package, and has none. */
+    /** The directory below which the modules are. Null if the kernel is a single package without modules. */
     @Nullable
     Path modules() {
         Path root = packageWith(MODULE, "modules");
-        if (root == null
-                && roots.values().stream().noneMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG))) {
+        if (root == null && !isSinglePackage()) {
             throw missing("modules", "modules");
         }
         return root;
@@ -133,6 +133,11 @@ final class KernelPackages {
         return null;
     }
 
+    /** Whether one package holds both the image and the config, as with older kernels. */
+    private boolean isSinglePackage() {
+        return roots.values().stream().anyMatch(unpacked -> has(unpacked, IMAGE) && has(unpacked, CONFIG));
+    }
+    
     private Path sibling(String kind) {
         return first.resolveSibling(Directories.name(first).replaceFirst(KIND, "linux-" + kind + "-"));
     }

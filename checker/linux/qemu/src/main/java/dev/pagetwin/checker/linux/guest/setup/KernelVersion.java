@@ -22,7 +22,7 @@ record KernelVersion(String version, String pages) {
     private static final Pattern ASKED = Pattern.compile("(\\d+\\.\\d+(?:\\.\\d+)?|newest)(-16k|)");
 
     private static final Comparator<Apt.PackageVersion> BY_VERSION =
-            (a, b) -> KernelCache.byVersion(numbers(a.version()), numbers(b.version()));
+            (a, b) -> KernelCache.byVersion(upstreamVersion(a.version()), upstreamVersion(b.version()));
 
     static KernelVersion of(String asked) {
         Matcher matcher = ASKED.matcher(asked);
@@ -88,6 +88,7 @@ record KernelVersion(String version, String pages) {
             if (candidate != null && (best == null || BY_VERSION.compare(best.offered(), candidate) < 0)) {
                 best = new Offer(suite, candidate);
             }
+            // For a given version, the first suite that has it wins. Only "newest" must search all suites.
             if (best != null && !newest()) {
                 break;
             }
@@ -107,17 +108,19 @@ record KernelVersion(String version, String pages) {
         return best;
     }
 
+    /** Whether a package has the requested version. For example, 6.12 covers 6.12.43, but not 6.120. */
     private boolean covers(Apt.PackageVersion candidate) {
-        return newest() || (numbers(candidate.version()) + ".").startsWith(version + ".");
+        return newest() || (upstreamVersion(candidate.version()) + ".").startsWith(version + ".");
     }
 
     /** The upstream part of a Debian version. */
-    private static String numbers(String version) {
+    private static String upstreamVersion(String version) {
         return version.replaceFirst("[^\\d.].*", "");
     }
 
     /** The kernel's name in the cache, given its package version. */
     String name(String found) {
+        // The newest kernel is named by its first two numbers, such as 6.12.
         return (newest() ? found.replaceFirst("^(\\d+\\.\\d+).*", "$1") : version) + pages;
     }
 }

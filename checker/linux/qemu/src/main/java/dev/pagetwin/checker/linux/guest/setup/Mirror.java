@@ -49,7 +49,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
         if (url != null) {
             return Sites.at(url);
         }
-        // Without release information, apt answers before its first update too.
+        // With --no-release-info, apt answers even if "apt-get update" has never run.
         String targets = new Subprocess(
                         hostApt(), "indextargets", "--no-release-info", "--format", "$(RELEASE) $(COMPONENT) $(SITE)")
                 .run(scratch, Duration.ofMinutes(1))
@@ -68,13 +68,14 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
      * </ol>
      */
     static Optional<Sites> sitesIn(String targets) {
-        // If the host gets updates of another distribution, any line with a Debian suite belongs to a vendor.
-        String others = site(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
-        return site(targets, SUITE + "-updates main .*")
-                .or(() -> site(others, SUITE + " main \\w+://[^/]+/debian"))
-                .or(() -> site(others, "(" + CODENAME + ") main .*"))
+        // A host that gets its updates from another distribution, such as Ubuntu, has lines with a Debian suite only
+        // from third-party vendors. On such a host the two weaker signs get no lines to search.
+        String weakCandidates = firstUrlMatching(targets, "\\S+-updates main .*").isPresent() ? "" : targets;
+        return firstUrlMatching(targets, SUITE + "-updates main .*")
+                .or(() -> firstUrlMatching(weakCandidates, SUITE + " main \\w+://[^/]+/debian"))
+                .or(() -> firstUrlMatching(weakCandidates, "(" + CODENAME + ") main .*"))
                 .map(main -> new Sites(
-                        main, site(targets, SUITE + "-security main .*").orElse(main + "-security")));
+                        main, firstUrlMatching(targets, SUITE + "-security main .*").orElse(main + "-security")));
     }
 
     private Sites defaultSites(Path scratch) {
@@ -127,7 +128,7 @@ public record Mirror(@Nullable String url, Path keyring, boolean expired) {
     }
 
     /** The URL in the first line that matches the pattern. */
-    private static Optional<String> site(String targets, String pattern) {
+    private static Optional<String> firstUrlMatching(String targets, String pattern) {
         return targets.lines()
                 .filter(line -> line.matches(pattern))
                 .map(line -> line.split(" ", 3)[2])

@@ -35,12 +35,12 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** Copies and decompresses the required modules and their dependencies. */
     void take(Path to) throws IOException {
-        required(candidates(root), file -> checked(file, copy(file, to)));
+        selectInLoadOrder(candidates(root), file -> checkRelease(file, copy(file, to)));
     }
 
     /** Returns the copy of a module, after checking that it was built for this release. */
-    private Path checked(Path file, Path copy) {
-        String magic = field(Directories.bytes(copy), "vermagic");
+    private Path checkRelease(Path file, Path copy) {
+        String magic = modinfoField(Directories.bytes(copy), "vermagic");
         if (!magic.isEmpty() && !magic.startsWith(release + " ")) {
             throw new SetupException(
                     file + ": found a module of " + magic.replaceFirst(" .*", "") + ", expected one of " + release);
@@ -50,7 +50,7 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** The required modules among those that {@link #take} copied, each after its dependencies. */
     static List<Path> loadOrder(Path directory) throws IOException {
-        return required(Directories.files(directory), file -> file);
+        return selectInLoadOrder(Directories.files(directory), file -> file);
     }
 
     private interface Unpacker {
@@ -59,25 +59,26 @@ record Modules(Path root, String release, Path xz, Path scratch) {
     }
 
     /** Picks the needed modules and their dependencies from some files, and returns them unpacked, in load order. */
-    private static List<Path> required(List<Path> files, Unpacker unpacker) throws IOException {
+    private static List<Path> selectInLoadOrder(List<Path> files, Unpacker unpacker) throws IOException {
         Map<String, Path> pending = new TreeMap<>();
+        // Index the files by module name: "lzo-rle.ko.xz" is the module "lzo_rle".
         files.stream()
                 .filter(file -> Directories.name(file).indexOf(".ko") > 0)
                 .forEach(file ->
                         pending.put(Directories.name(file).split("\\.ko")[0].replace('-', '_'), file));
-        return inOrder(
+        return dependenciesFirst(
                 pending.keySet().stream().filter(NEEDED.asMatchPredicate()).toList(), pending, unpacker);
     }
 
     /** Unpacks the named modules and lists each after its dependencies. Visited modules leave {@code pending}. */
-    private static List<Path> inOrder(List<String> names, Map<String, Path> pending, Unpacker unpacker)
+    private static List<Path> dependenciesFirst(List<String> names, Map<String, Path> pending, Unpacker unpacker)
             throws IOException {
         List<Path> order = new ArrayList<>();
         for (String name : names) {
             Path file = pending.remove(name.replace('-', '_'));
             if (file != null) {
                 Path module = unpacker.unpack(file);
-                order.addAll(inOrder(depends(Files.readAllBytes(module)), pending, unpacker));
+                order.addAll(dependenciesFirst(depends(Files.readAllBytes(module)), pending, unpacker));
                 order.add(module);
             }
         }
@@ -103,12 +104,12 @@ record Modules(Path root, String release, Path xz, Path scratch) {
 
     /** The dependencies in a module's modinfo; empty if it lists none. */
     static List<String> depends(byte[] module) {
-        String names = field(module, "depends");
+        String names = modinfoField(module, "depends");
         return names.isEmpty() ? List.of() : List.of(names.split(","));
     }
 
     /** The value of a modinfo field; empty if absent. */
-    private static String field(byte[] module, String name) {
+    private static String modinfoField(byte[] module, String name) {
         Matcher value =
                 Pattern.compile("\0" + name + "=([^\0]*)").matcher(new String(module, StandardCharsets.ISO_8859_1));
         return value.find() ? String.valueOf(value.group(1)) : "";

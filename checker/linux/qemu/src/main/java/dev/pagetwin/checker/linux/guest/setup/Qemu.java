@@ -29,8 +29,8 @@ final class Qemu {
     private static final int TRIAL_MEGABYTES = 8;
 
     /**
-     * The code of a tiny test image: the hypercall, which makes the plugin look for registers and memory, and then
-     * PSCI's SYSTEM_OFF.
+     * The code of a tiny test image: first the hypercall, the instruction by which a guest calls pagetwin's QEMU
+     * plugin. It makes the plugin locate the registers and the memory. Then PSCI's SYSTEM_OFF ends QEMU.
      */
     private static final List<Integer> TRIAL = List.of(
             Protocol.HYPERCALL,
@@ -79,10 +79,10 @@ final class Qemu {
         ByteBuffer code = ByteBuffer.allocate(TRIAL.size() * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         TRIAL.forEach(code::putInt);
         Files.write(vm.image(), code.array());
-        // The plugin needs some input at its start, for which zeros do. It prints its coverage when QEMU ends.
+        // The plugin reads from stdin when it starts, and zeros are valid input. It prints its coverage when QEMU ends.
         List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" </dev/zero", "sh"));
         command.addAll(vm.confinedCommand());
-        // QEMU opens the console by name, and here stderr is a file outside the sandbox.
+        // Discard the console. QEMU would open /dev/stderr, which here is a file that the sandbox hides.
         command.replaceAll(word -> word.equals("file:/dev/stderr") ? "null" : word);
         Subprocess.Result result = new Subprocess(command).run(scratch, Duration.ofMinutes(1));
         if (!result.succeeded() || result.out().isEmpty()) {
