@@ -160,6 +160,7 @@ final class BindingCompiler {
     private void callKernel(MethodVisitor code, int op) throws ReflectiveOperationException {
         // Reclaim.Unmap calls kernel.reclaim.unmap(), and Zap, which is not nested, calls kernel.zap.zap().
         Class<?> enclosing = opClass.getEnclosingClass();
+        // The "path" is the field of Kernel that holds the code of the operation, such as kernel.reclaim.
         Field path = Kernel.class.getField(camelCase(enclosing == null ? opClass : enclosing));
         RecordComponent[] components = opClass.getRecordComponents();
         Method method = findKernelMethod(path.getType(), components.length);
@@ -174,7 +175,8 @@ final class BindingCompiler {
             invoke(code, components[i].getAccessor());
             Class<?> from = components[i].getType();
             Class<?> to = method.getParameterTypes()[i];
-            // An id becomes its index. An Op.Alloc says whether an allocation fails, and has two forms in the kernel.
+            // An id becomes its index. An Op.Alloc says whether an allocation fails. A kernel method takes that either
+            // as a boolean, or as a FailNth, which says which of several allocations fails.
             if (Id.class.isAssignableFrom(from) && to == int.class) {
                 invoke(code, findMethod(Binding.class, "index"));
             } else if (from == Op.Alloc.class && to == boolean.class) {
@@ -207,7 +209,7 @@ final class BindingCompiler {
         code.visitVarInsn(Opcodes.ASTORE, variable);
     }
 
-    /** Begins a method that overrides the one of this name in {@link Binding}. */
+    /** Begins a method that overrides {@link Binding}'s method of this name. */
     private MethodVisitor beginOverride(String name) throws NoSuchMethodException {
         return beginMethod(name, Type.getMethodDescriptor(findMethod(Binding.class, name)));
     }

@@ -27,6 +27,7 @@ final class BulkCalls {
 
     /** Calls the kernel's method for the step, and returns its {@code ResultCode}. */
     long run(Bulk step) {
+        // Start a new count of loop iterations, so that an endless loop in this call is noticed.
         HangDetector.begin(kernel.geometry());
         var bulk = kernel.bulk();
         if (step instanceof Bulk.Fork call) {
@@ -91,6 +92,7 @@ final class BulkCalls {
         if (earlier != null) {
             kernel.restore(earlier);
             kernel.checkCounts();
+            // The kernel must now be in the earlier state. It is in the saved state too only if the two are equal.
             requireRestored(kernel.isAt(earlier) && kernel.isAt(saved) == saved.equals(earlier));
         }
         kernel.restore(Snapshot.unpacked(packed, offset, saved.packedWords()));

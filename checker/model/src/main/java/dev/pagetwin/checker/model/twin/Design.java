@@ -66,7 +66,10 @@ public interface Design {
         return false;
     }
 
-    /** Whether the design is only hooks under the reference's core mm code, which alone decides what is rejected. */
+    /**
+     * Whether the design consists only of hooks. The reference's core mm code then decides alone which steps are
+     * rejected.
+     */
     default boolean hasOnlyHooks() {
         return false;
     }
@@ -81,8 +84,8 @@ public interface Design {
     }
 
     /**
-     * Whether the design's author declares that it treats ids alike. That allows symmetry reduction too, whatever state
-     * it has.
+     * Whether the design's author declares that the design behaves the same for every numbering of processes, pages and
+     * slots. That allows symmetry reduction too, whatever extra state the design has.
      */
     default boolean declaresSymmetry() {
         return false;
@@ -100,8 +103,8 @@ public interface Design {
     default void checkFinite() {}
 
     /**
-     * Roughly how many times slower a step of this design is than one of the reference. Shrinking tries fewer runs of a
-     * slow design.
+     * Roughly how many times slower a step of this design is than a step of the reference. For a slow design, the
+     * shrinking of a failed run tries fewer candidates.
      */
     default int stepCost() {
         return 1;
@@ -114,12 +117,15 @@ public interface Design {
         return List.of();
     }
 
-    /** Why a run without a failure is INCONCLUSIVE and no PASS; empty if it is a PASS. Ask after the run. */
+    /**
+     * The important parts of the design that the run has not tested. If there are any, a run without a failure is
+     * INCONCLUSIVE instead of a PASS. Call this after the run.
+     */
     default List<String> untested() {
         return List.of();
     }
 
-    /** Lines of advice that show the author how to get the parts tested that {@link #untested} lists. */
+    /** Lines of advice that show the author how to test the parts listed by {@link #untested}. */
     default List<String> remedy() {
         return List.of();
     }
@@ -133,8 +139,8 @@ public interface Design {
     }
 
     /**
-     * Whether the design is patched code that fails these steps without its patch too. Such a failure is not the
-     * patch's bug: it is not reported, and shrinking does not turn another failure into it. Must be thread-safe.
+     * Whether the design is patched code that fails these steps without its patch too. The patch is then not to blame,
+     * so the failure is not reported. Shrinking also rejects a shorter run that fails in this way. Must be thread-safe.
      */
     default boolean failsWithoutPatch(Bounds bounds, Compare compare, Run failed) {
         return false;
@@ -162,7 +168,7 @@ public interface Design {
         return List.of();
     }
 
-    /** The notes that a FAIL of this design adds on the code that the failing steps ran. */
+    /** Extra notes for a FAIL report, about the design's code that the failing steps have run. */
     default List<String> failureNotes(Bounds bounds, Compare compare, List<Op> ops) {
         return List.of();
     }
@@ -177,7 +183,7 @@ public interface Design {
         return DesignOrigin.BUILT_IN;
     }
 
-    /** What can be seen of the design's code while it runs. */
+    /** The probe, through which the checker observes the design's code while it runs. */
     default DesignProbe probe() {
         return DesignProbe.NONE;
     }

@@ -65,14 +65,16 @@ public record Difference(StatePath place, String spec, String impl) {
         return isResult() && spec.matches(HEX_NUMBER) && impl.matches(NON_ZERO_HEX_NUMBER);
     }
 
-    /** Whether data or tags are neither those that were stored nor 0. */
+    /** Whether a page shows data or tags that the program did not store. A wrong 0 does not count. */
     public boolean showsForeignValue() {
+        // A long tag string may end with a remark for the reader, which is not part of the value.
         String stored = LongTags.withoutRemark(spec);
         String found = LongTags.withoutRemark(impl);
         boolean isContent = place.endsAt("tags") || place.endsAt("data");
         if (!isContent || !found.matches(HEX_NUMBER) || found.length() != stored.length()) {
             return false;
         }
+        // Look for a digit that is wrong and not 0.
         return IntStream.range(0, found.length())
                 .anyMatch(i -> found.charAt(i) != '0' && found.charAt(i) != stored.charAt(i));
     }
@@ -94,6 +96,7 @@ public record Difference(StatePath place, String spec, String impl) {
 
     private String sentence() {
         List<StatePath.Part> parts = place.parts();
+        // The last part of the path is the field. The parts before it name its owner, such as "page p0".
         String owner = parts.subList(0, parts.size() - 1).stream()
                 .map(StatePath.Part::toString)
                 .collect(Collectors.joining(", "));
@@ -119,7 +122,9 @@ public record Difference(StatePath place, String spec, String impl) {
         return new Difference(new StatePath(List.of(part)), "none", order);
     }
 
-    /** Whether this only explains another difference, so that it has no expected value. */
+    /**
+     * Whether this is not a real difference, but an {@link #earlierLockOrder} line that explains another difference.
+     */
     public boolean isContext() {
         return place.first().label().equals(EARLIER_LOCK_ORDER);
     }

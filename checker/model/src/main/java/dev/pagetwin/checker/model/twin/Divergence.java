@@ -43,7 +43,8 @@ public record Divergence(FailureClass failure, int step, List<Difference> differ
         LockRules.Violation violation = LockRules.Violation.in(e);
         if (violation != null) {
             for (String order : violation.earlier()) {
-                differences.add(Difference.earlierLockOrder(differences.size(), order));
+                int lineNumber = differences.size();
+                differences.add(Difference.earlierLockOrder(lineNumber, order));
             }
         }
         return new Divergence(FailureClass.CRASH, step, List.copyOf(differences), broken);

@@ -117,6 +117,7 @@ public final class Implementation {
     /** Runs a step together with its race, if it has one: a lock that is busy, or another CPU's access to a page. */
     private long callWithRace(Binding binding, Op op) {
         log.clear();
+        // Binding.ask() calls the kernel's method for the operation.
         if (!(op instanceof Raced raced)) {
             return binding.ask(kernel, op);
         }
@@ -133,11 +134,13 @@ public final class Implementation {
     }
 
     /**
-     * Runs a bulk call, which is a whole system call over many pages. It reports no hardware events: a listener would
-     * turn off the kernel's fast loops, which the call is meant to test, and the monitors only judge single steps.
+     * Runs a bulk call, which is a whole system call over many pages. The call runs without a listener, and so reports
+     * no hardware events. A listener would turn off the kernel's fast loops, its shortcuts for whole ranges, and the
+     * call is meant to test these loops. The monitors only judge single steps anyway.
      */
     private long callBulk(Bulk call) {
-        // The exception is dynamic tag storage. It has no fast loops, and its dirty cache lines follow from the events.
+        // A machine with dynamic tag storage keeps its listener. The kernel uses no fast loops there, and the log needs
+        // the events to track the dirty cache lines.
         boolean hasDynamicTagStorage = !bounds.regions().isEmpty();
         kernel.setListener(hasDynamicTagStorage ? log : null);
         try {
@@ -173,8 +176,8 @@ public final class Implementation {
     }
 
     /**
-     * Adds an event which says that the step has dropped the dirty bit of a racing store, so that a monitor reports it.
-     * The kernel emits no such event, because only a comparison of states shows the loss.
+     * Adds an event which says that the step has dropped the dirty bit of a racing store, so that a monitor reports the
+     * loss. The kernel cannot emit this event itself, because only a comparison of states shows the loss.
      */
     void addLostDirtyBit() {
         events.add(0, new HardwareEvent.EndedClean());
@@ -209,8 +212,8 @@ public final class Implementation {
     }
 
     /**
-     * The current state, with the tolerances that {@link Abstraction} lists. Its machine is {@code spec} itself if the
-     * two are equal.
+     * The current state, in which the differences that {@link Abstraction} tolerates are hidden. If that state equals
+     * {@code spec}, the result holds the very object {@code spec}, so that callers can compare with {@code ==}.
      */
     Observed observe(Machine spec) {
         if (matchesExactly(spec)) {
@@ -270,7 +273,10 @@ public final class Implementation {
         return differences;
     }
 
-    /** The specification's state, updated with choices left to the implementation (contpte dirty bits). */
+    /**
+     * The specification's state, updated with the implementation's choices where the specification allows several.
+     * Those choices are the dirty bits within a contpte block.
+     */
     public Machine adopted(Machine spec) {
         return abstraction.adopted(spec);
     }
@@ -298,14 +304,14 @@ public final class Implementation {
     }
 
     /**
-     * The number of PTEs that a fast loop, the kernel's shortcut for a whole range in a bulk call, has processed since
-     * boot.
+     * The number of PTEs that a fast loop has processed since boot. A fast loop is the kernel's shortcut for a whole
+     * range in a bulk call.
      */
     public long batchedPtes(FastLoop loop) {
         return kernel.bulk().batchedPtes(loop);
     }
 
-    /** The number of allocations that the last step has tried, if it is one that saves tags. */
+    /** The number of allocations that the last step has tried. Only meaningful if that step saves tags. */
     public int allocations() {
         return kernel.tagAccess().allocations();
     }

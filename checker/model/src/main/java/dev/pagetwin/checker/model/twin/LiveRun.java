@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>By default, each step gets every check.
  *   <li>On a large machine, or {@link #withShortcuts}, the state invariants are skipped while both sides are in exactly
- *       the same state. There they would only test the specification.
+ *       the same state. In that case the invariants would only test the specification.
  *   <li>With {@link #compareEvery}, most steps do not compare the whole states.
  * </ul>
  *
@@ -44,13 +44,19 @@ public final class LiveRun {
     /** The steps so far. This is a live view of the twin's list, so it grows with each step. */
     private final List<Op> ops;
 
-    /** The steps and the probes, in their order. A failure may need the probes to repeat. */
+    /**
+     * The steps and the probes, in their order. A probe can change a faulty kernel, so a failure may repeat only if the
+     * probes are replayed too.
+     */
     private final List<Op> opsAndProbes;
 
     /** Runs the probes. Created on first use. */
     private @Nullable QuickChecks probeChecks;
 
-    /** Whether the implementation has not rejected a {@link #probe} as the specification does. */
+    /**
+     * Whether a {@link #probe} has failed: the implementation did not reject the operation for the specification's
+     * reason.
+     */
     private boolean probeFailed;
 
     /** Accepts the operations that the user allows. */
@@ -104,6 +110,7 @@ public final class LiveRun {
         } catch (UnshrunkFailure crash) {
             throw crash;
         } catch (RuntimeException | LinkageError e) {
+            // A limit of pagetwin is passed on unchanged. Any other exception is the design's.
             Unsupported.rethrow(e);
             throw new NotApplicable("the design does not boot within these bounds, " + Thrown.describe(e));
         }
@@ -117,7 +124,7 @@ public final class LiveRun {
         return this;
     }
 
-    /** Cuts the run off once it has so many steps. */
+    /** Cuts the run off once it has the given number of steps. */
     public LiveRun limitedTo(long steps) {
         maxSteps = steps;
         return this;
@@ -144,8 +151,8 @@ public final class LiveRun {
      *
      * @param afterSteps gets the number of steps so far, and says whether to insert the step now
      */
-    public LiveRun inserting(Op idleStep, IntPredicate afterSteps) {
-        extraStep = () -> afterSteps.test(ops.size()) ? idleStep : null;
+    public LiveRun inserting(Op noOpStep, IntPredicate afterSteps) {
+        extraStep = () -> afterSteps.test(ops.size()) ? noOpStep : null;
         return this;
     }
 
@@ -156,8 +163,8 @@ public final class LiveRun {
     }
 
     /**
-     * Compares the whole states only in one of so many steps. The others check their result, their hardware events and
-     * the tags that they map.
+     * Compares the whole states only in every {@code steps}-th step. The other steps check only their result, their
+     * hardware events and the tags of the pages that they map.
      */
     public LiveRun compareEvery(int steps) {
         return comparingAt(number -> number % steps == 0);
@@ -191,8 +198,8 @@ public final class LiveRun {
         if (isOver() || !allows(chosen)) {
             return false;
         }
-        Op idleStep = extraStep.get();
-        if (idleStep != null && !step(idleStep)) {
+        Op noOpStep = extraStep.get();
+        if (noOpStep != null && !step(noOpStep)) {
             return false;
         }
         return step(raceAdder.apply(chosen, machine()));
@@ -205,8 +212,10 @@ public final class LiveRun {
         opsAndProbes.add(op);
         skippedComparison = !comparesAtStep.test(ops.size() + 1);
         if (skippedComparison) {
+            // Without the comparison of the whole states.
             twin.stepBriefly(op);
         } else if (takesShortcuts) {
+            // Without the state invariants, as long as both sides are in exactly the same state.
             twin.stepQuickly(op);
         } else {
             twin.step(op);
@@ -221,9 +230,14 @@ public final class LiveRun {
 
     /** Like {@link #take}, but leaves out a step that the specification would reject. */
     public boolean takeIfEnabled(Op op) {
-        return !isOver() && op.guard(machine()) == null && take(op);
+        return !isOver() && isEnabled(op) && take(op);
     }
 
+    /** Whether the specification accepts the step, which means that its guard gives no reason to reject it. */
+    private boolean isEnabled(Op op) {
+        return op.guard(machine()) == null;
+    }
+    
     /** Takes a goal's steps until it has no more. Returns false if a step does not succeed or the run ends first. */
     public boolean reach(Goal goal) {
         while (!isOver()) {
@@ -239,8 +253,8 @@ public final class LiveRun {
     }
 
     /**
-     * If the specification rejects a step, checks that the implementation does too. That costs far less than a step,
-     * and does not count as one.
+     * If the specification rejects a step, checks that the implementation does too. A probe costs far less than a step,
+     * and is not counted as a step.
      */
     public void probe(Op op) {
         Rejection reason = op.guard(machine());
@@ -341,8 +355,8 @@ public final class LiveRun {
                 return replay;
             }
         }
-        // The failure has not repeated. A user's design gives its own exception for that. For a built-in design it is
-        // our bug, which is reported with the steps as they ran.
+        // The failure has not repeated. A user's design supplies its own exception for this case. A built-in design
+        // returns NotRepeated, which means a bug in pagetwin. That bug is reported with the steps as they ran.
         RuntimeException notRepeated = design.notRepeated();
         if (!(notRepeated instanceof NotRepeated)) {
             throw notRepeated;
@@ -352,7 +366,7 @@ public final class LiveRun {
         if (seen == null) {
             // Only a probe has failed, and a probe records no details.
             Difference wrongResult = new Difference("result", "rejected", "another");
-            seen = Divergence.of(steps.size(), List.of(wrongResult), List.of());
+            seen = Divergence.of(steps.size(), List.of(wrongResult), /* broken= */ List.of());
         }
         throw UnshrunkFailure.notRepeated(design, machine().bounds(), twin.comparison(), steps, seen);
     }

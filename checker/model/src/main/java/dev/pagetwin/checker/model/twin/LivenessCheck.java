@@ -33,8 +33,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>Search the {@link Finishing} steps, which only continue work in progress, for a way to an idle machine. If
  *       there is none, a call is deadlocked or retries forever.
- *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If there is none, or the last one has
- *       freed nothing, stop: whatever is still allocated has leaked.
+ *   <li>Take the next step of {@link Teardown}, such as an munmap or an exit. If no step is left, or the previous step
+ *       has freed nothing, stop: whatever is still allocated has leaked.
  * </ol>
  *
  * <p>A problem is returned as a {@link Stall}. The result depends only on the state. Not thread-safe.
@@ -60,7 +60,7 @@ public final class LivenessCheck<S extends Object> {
     /** A cache of the idle states from which teardown is known to succeed. */
     private final Set<S> knownGood = new HashSet<>();
 
-    /** The steps up to and including the one that was tried last, in case it throws. */
+    /** Supplies the steps from the checked state to the step being tried. The report needs them if that step throws. */
     private Supplier<List<Op>> lastAttempt = List::of;
 
     LivenessCheck(Stepper<S> stepper, Bounds bounds) {
@@ -79,7 +79,7 @@ public final class LivenessCheck<S extends Object> {
         private final Machine machine;
 
         /** Roughly the number of steps until the machine is idle; 0 if it is idle. */
-        private final int work;
+        private final int workLeft;
 
         private final @Nullable Visit<S> parent;
         private final @Nullable Op step;
@@ -90,7 +90,7 @@ public final class LivenessCheck<S extends Object> {
         Visit(S state, Machine machine, @Nullable Visit<S> parent, @Nullable Op step) {
             this.state = state;
             this.machine = machine;
-            this.work = Remaining.work(machine);
+            this.workLeft = Remaining.work(machine);
             this.parent = parent;
             this.step = step;
         }
@@ -106,7 +106,7 @@ public final class LivenessCheck<S extends Object> {
         try {
             machine = stepper.machine(start);
         } catch (Throwable e) {
-            return exceptionStall(Liveness.CALLS_FINISH, "", e);
+            return exceptionStall(Liveness.CALLS_FINISH, /* afterSteps= */ "", e);
         }
         List<S> idleStates = new ArrayList<>();
         Stall stall = tearDown(new Visit<>(start, machine, /* parent= */ null, /* step= */ null), idleStates);
@@ -131,7 +131,7 @@ public final class LivenessCheck<S extends Object> {
             while (true) {
                 Set<S> seen = new HashSet<>();
                 visit = searchIdleState(visit, seen);
-                if (visit.work > 0) {
+                if (visit.workLeft > 0) {
                     boolean searchedAllStates = seen.size() <= MAX_STATES;
                     return unfinishedStall(visit, searchedAllStates);
                 }
@@ -149,7 +149,7 @@ public final class LivenessCheck<S extends Object> {
                 visit = new Visit<>(after, stepper.machine(after), visit, next);
             }
         } catch (Throwable e) {
-            Liveness broken = visit.work > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
+            Liveness broken = visit.workLeft > 0 ? Liveness.CALLS_FINISH : Liveness.TEARDOWN_FREES_ALL;
             return exceptionStall(broken, describeStepsTo(visit), e);
         }
     }
@@ -170,11 +170,11 @@ public final class LivenessCheck<S extends Object> {
      * @param seen receives the states that the search visits
      */
     private Visit<S> searchIdleState(Visit<S> start, Set<S> seen) {
-        Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.work));
+        Queue<Visit<S>> open = new PriorityQueue<>(Comparator.comparingInt(visit -> visit.workLeft));
         open.add(start);
         seen.add(start.state);
         Visit<S> best = start;
-        while (best.work > 0 && !open.isEmpty() && seen.size() <= MAX_STATES) {
+        while (best.workLeft > 0 && !open.isEmpty() && seen.size() <= MAX_STATES) {
             Visit<S> visit = open.element();
             Op step = nextStep(visit);
             if (step == null) {
@@ -185,7 +185,7 @@ public final class LivenessCheck<S extends Object> {
             if (seen.add(after)) {
                 Visit<S> next = new Visit<>(after, stepper.machine(after), visit, step);
                 open.add(next);
-                if (next.work < best.work) {
+                if (next.workLeft < best.workLeft) {
                     best = next;
                 }
             }
@@ -197,7 +197,9 @@ public final class LivenessCheck<S extends Object> {
     private @Nullable Op nextStep(Visit<S> visit) {
         while (visit.stepsTried < finishingSteps.size()) {
             Op step = finishingSteps.get(visit.stepsTried++);
-            if (step.guard(visit.machine) == null && Finishing.counts(step, visit.machine)) {
+            boolean isEnabled = step.guard(visit.machine) == null;
+            // Finishing.counts() says whether the step continues work in progress in this state.
+            if (isEnabled && Finishing.counts(step, visit.machine)) {
                 return step;
             }
         }
@@ -205,8 +207,8 @@ public final class LivenessCheck<S extends Object> {
     }
 
     /**
-     * The stall for work that cannot finish. Runs each enabled finishing step once more, to tell the user its result.
-     * If all are rejected, that is a deadlock, and otherwise a livelock.
+     * The stall for work that cannot finish. Runs each enabled finishing step once more, to tell the user its
+     * result. If all are rejected, that is a deadlock, and otherwise a livelock.
      *
      * @param proven whether the search has visited all states; false if it has stopped at its limit
      */

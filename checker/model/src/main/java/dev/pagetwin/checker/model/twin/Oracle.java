@@ -43,7 +43,8 @@ public final class Oracle {
     private static final int[] STEP_RULE_INDICES = indices(Invariant::isAboutSteps);
     private static final int[] STATE_RULE_INDICES = indices(invariant -> !invariant.isAboutSteps());
 
-    // The rules at those positions. They are cast once, here, because a cast takes as long as most rules do.
+    // The rules at those positions. They are cast only once, here, because a cast takes as long as evaluating a typical
+    // rule.
     private static final Invariant.StateRule[] STATE_RULES = IntStream.of(STATE_RULE_INDICES)
             .mapToObj(i -> (Invariant.StateRule) Invariants.ALL.get(i).rule())
             .toArray(Invariant.StateRule[]::new);
@@ -109,15 +110,19 @@ public final class Oracle {
     }
 
     /**
-     * Like {@link #judge(Machine, Accounting)}, but skips the invariants that count the holders of each page, which
-     * take quadratic time. Only for a state whose mappings and counters are known to equal the specification's.
+     * Like {@link #judge(Machine, Accounting)}, but skips the invariants that count the holders of each page, such as
+     * the PTEs that map it. These invariants take quadratic time. Only for a state whose mappings and counters are
+     * known to equal the specification's.
      */
     List<String> judgeWithoutCounting(Machine m, Accounting accounting) {
         lastState = null;
         return judgeStateRules(m, accounting, /* countsHolders= */ false);
     }
 
-    /** Evaluates the state invariants. Skips those that count the holders of each page unless asked. */
+    /**
+     * Evaluates the state invariants. The invariants that count the holders of each page run only if
+     * {@code countsHolders} is set.
+     */
     private List<String> judgeStateRules(Machine m, Accounting accounting, boolean countsHolders) {
         List<String> broken = new ArrayList<>();
         for (int rule = 0; rule < STATE_RULES.length; rule++) {
@@ -153,8 +158,8 @@ public final class Oracle {
      */
     public List<String> judge(TakenStep step, IntConsumer applied) {
         List<String> broken = new ArrayList<>();
-        // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. That is a whole
-        // system call over many pages, whereas the rules describe single operations.
+        // These rules apply neither to a rejected step, which has not happened, nor to a bulk call. A bulk call is a
+        // whole system call over many pages, whereas the rules describe single operations.
         if (step.result() instanceof Result.Rejected || step.op() instanceof Bulk) {
             return broken;
         }
@@ -168,7 +173,8 @@ public final class Oracle {
                 if (!checks.broken().isEmpty()) {
                     broken.add(Invariants.ALL.get(i).name());
                 }
-                // Most rules do not apply and leave the collector empty, so only a used one is replaced.
+                // This rule has written to the Checks object, so the next rule needs a new object. Most rules do not
+                // apply and leave the object empty, so it can be reused after them.
                 checks = new Checks();
             }
         }
@@ -208,7 +214,8 @@ public final class Oracle {
             monitor.rule().judge(context, events, checks);
             if (!checks.broken().isEmpty()) {
                 forReview.add(monitor.name());
-                monitorsMet |= 1 << (Monitors.ALL.size() + i);
+                int bit = Monitors.ALL.size() + i;
+                monitorsMet |= 1 << bit;
             }
         }
     }
@@ -219,8 +226,9 @@ public final class Oracle {
     }
 
     /**
-     * One bit for each of {@link Monitors#ALL} whose precondition the last events met, and then one for each of {@link
-     * Monitors#FOR_REVIEW} that they broke.
+     * A bit mask about the hardware events that were judged last. Bit {@code i} is set if they met the precondition of
+     * monitor {@code i} of {@link Monitors#ALL}. The following bits stand for {@link Monitors#FOR_REVIEW}, and are set
+     * if the events broke that monitor.
      */
     public int monitorsMet() {
         return monitorsMet;

@@ -21,8 +21,8 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * the implementation must be in the same state before each step.
  *
  * <p>These checks can pass a step, but never fail it. If one of them returns false or {@link #WRONG}, the search calls
- * {@link #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. No method passes on an
- * exception of the design: it is kept for that call.
+ * {@link #judgeLastStep}, and the {@code StepChecker} decides and describes the failure. If the design throws, the
+ * methods here catch the exception and keep it for {@code judgeLastStep}.
  *
  * <p>The <em>design</em> is the scheme for managing memory tags that is under test, and {@code spec} is always the
  * specification's state. A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and
@@ -35,6 +35,9 @@ public final class QuickChecks {
     /** The value of {@link #step} for a wrong result or a violated monitor. */
     public static final int WRONG = -1;
 
+    /** The value of {@link #step} for a correct step to which no monitor applies. */
+    private static final int NO_MONITOR_APPLIED = 0;
+    
     private final Implementation impl;
     private final Kernel kernel;
     private final EventLog log;
@@ -42,7 +45,7 @@ public final class QuickChecks {
     /** Judges the events of a step, and remembers the verdict for each distinct log. */
     private final MonitorCache monitors;
 
-    /** Judges what is not cached: the invariants, and the events of a race's other CPU. */
+    /** Judges what {@link #monitors} does not: the invariants, and the events that the other CPU causes in a race. */
     private final Oracle oracle = new Oracle();
 
     /** The {@code ResultCode} of the last step. */
@@ -77,7 +80,7 @@ public final class QuickChecks {
                 return WRONG;
             }
             // Without events, no monitor applies.
-            return log.isEmpty() ? 0 : monitors.judge(before, log);
+            return log.isEmpty() ? NO_MONITOR_APPLIED : monitors.judge(before, log);
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
             return WRONG;
@@ -95,8 +98,8 @@ public final class QuickChecks {
     public record Race(Result result, int monitorsMet, HardwareEvent.@Nullable Marked mark, boolean overlapped) {}
 
     /**
-     * Runs a step with its race, and checks the hardware events. The caller checks the result, because it depends on
-     * the order of step and access.
+     * Runs a step with its race, and checks the hardware events. The caller checks the result, because the correct
+     * result depends on whether the step or the other CPU's access came first.
      */
     public Race race(Raced op, Machine before) {
         try {
@@ -106,7 +109,8 @@ public final class QuickChecks {
             return new Race(answer, monitorsHold ? oracle.monitorsMet() : WRONG, log.mark(), impl.raceOverlapped());
         } catch (Throwable e) {
             lastFailure = Thrown.caught(e);
-            return new Race(Result.OK, WRONG, null, /* overlapped= */ false);
+            // WRONG makes the caller ask for the full check, so the other values are only placeholders.
+            return new Race(Result.OK, WRONG, /* mark= */ null, /* overlapped= */ false);
         }
     }
 
@@ -124,8 +128,9 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the implementation rejects, for the same reason, each of these operations that the specification rejects.
-     * The arguments are parallel arrays, because a search asks this in every state.
+     * Whether the implementation agrees with the specification's rejections. Each operation that the specification
+     * rejects must be rejected by the implementation too, and for the same reason. The arguments are parallel arrays,
+     * because a search asks this in every state.
      *
      * @param ops operations, grouped by kind
      * @param bindings the binding of each operation
@@ -135,6 +140,7 @@ public final class QuickChecks {
     public boolean rejectsAlike(Op[] ops, Binding[] bindings, int[] ends, Machine spec, int[] reasons) {
         HangDetector.begin(kernel.geometry());
         try {
+            // Each round handles all operations of one kind.
             for (int from = 0; from < ops.length; from = ends[from]) {
                 if (!bindings[from].rejectsAlike(kernel, ops, from, ends[from], spec, reasons)) {
                     return false;
@@ -214,8 +220,8 @@ public final class QuickChecks {
     }
 
     /**
-     * Whether the kernel's derived counters are correct. Snapshots omit those, so a search must check them even when it
-     * reaches a snapshot that it has seen before.
+     * Whether the kernel's derived counters are correct. Snapshots omit these counters, so a search must check them
+     * even when it reaches a snapshot that it has seen before.
      */
     public boolean hasCorrectCounters() {
         try {

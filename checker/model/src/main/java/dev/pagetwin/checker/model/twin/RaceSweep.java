@@ -35,10 +35,11 @@ public final class RaceSweep {
     }
 
     /**
-     * The step with a race under which it fails, or else the step itself.
+     * Returns the step combined with a race that makes it fail. If there is no such race, or if the step already fails
+     * alone, returns the step unchanged.
      *
      * @param earlier the steps from boot, which have passed
-     * @param before the state after those
+     * @param before the state after the earlier steps
      */
     public Op withFailingRace(List<Op> earlier, Machine before, Op op) {
         Implementation alone = bootAndReplay(earlier);
@@ -48,6 +49,7 @@ public final class RaceSweep {
         if (failsAlone) {
             return op;
         }
+        // The candidates are the races that could matter to the PTE writes that the step has just made.
         for (PteRace first : alone.raceWindows().atEachWrite()) {
             Raced failing = first.isPossible(before) ? firstFailure(earlier, before, op, first) : null;
             if (failing != null) {
@@ -58,8 +60,9 @@ public final class RaceSweep {
     }
 
     /**
-     * Returns the step with this race if it then fails, or else null. A load or store has only one moment. A lockless
-     * reader is tried at each later moment too, until the step has no more.
+     * Runs the step with a race. Returns the two combined if the step fails, or else null. A racing load or store is
+     * tried only at the given moment. A lockless reader is also tried at each later moment, until the step ends before
+     * that moment comes.
      */
     private @Nullable Raced firstFailure(List<Op> earlier, Machine before, Op op, PteRace first) {
         for (PteRace race = first; ; race = race.at(/* countsWrites= */ false, race.number() + 1)) {
@@ -77,10 +80,14 @@ public final class RaceSweep {
 
     private boolean failsFullCheck(List<Op> earlier, Machine before, Raced raced) {
         StepChecker checker = new StepChecker(bootAndReplay(earlier), compare, new Oracle());
-        return checker.step(raced, before, 1).divergence() != null;
+        return checker.step(raced, before, /* number= */ 1).divergence() != null;
     }
 
-    /** Whether no monitor is broken, and result and state are those of an allowed order of step and access. */
+    /**
+     * Whether the raced step breaks no monitor (a rule about hardware events), and has an allowed outcome. An outcome
+     * is allowed if running the step and the other CPU's access one after the other, in some order, gives the same
+     * result and state.
+     */
     private static boolean passesQuickChecks(
             Op op, PteRace race, Machine before, QuickChecks.Race run, QuickChecks quick) {
         if (run.monitorsMet() == QuickChecks.WRONG) {
@@ -88,6 +95,7 @@ public final class RaceSweep {
         }
         HardwareEvent.Marked hardwareUpdate = run.mark();
         if (hardwareUpdate == null) {
+            // The access has changed no PTE, so there is no update that the step could have lost.
             return true;
         }
         return race.outcomes(before, hardwareUpdate.contiguous(), op::apply).stream()
@@ -100,6 +108,8 @@ public final class RaceSweep {
         try {
             steps.forEach(op -> impl.call(Binding.of(op), op));
         } catch (Throwable e) {
+            // These steps have passed before, so the design is not deterministic. caught() first rethrows an exception
+            // that only shows a limit of pagetwin, such as lack of memory.
             Thrown.caught(e);
             throw design.notRepeated();
         }

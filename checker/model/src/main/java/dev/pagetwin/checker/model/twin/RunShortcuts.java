@@ -13,6 +13,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Two cheaper ways to take a step, which a {@link Twin} uses in long runs. Both can only pass a step. If their checks
  * do not hold, they hand the step to the {@link StepChecker}, which decides.
+ *
+ * <p>The <em>design</em> is the scheme for managing memory tags that is under test. Where the specification allows
+ * several outcomes, it <em>adopts</em> the design's choice, and continues from there.
  */
 record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChecker checker) {
     /**
@@ -26,7 +29,7 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
 
     /**
      * Checks only the result, the hardware events, the use of tag storage, and the tags of the pages that the step
-     * maps. This is no verdict on the rest of the state: the caller must have that judged later.
+     * maps. The rest of the state is not checked, so the caller must run a full check later.
      */
     JudgedStep stepBriefly(Op op, Machine before, int number) {
         return step(op, before, number, allowed -> stateWithActualTags(allowed.machine()));
@@ -39,6 +42,8 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      *     decide
      */
     private JudgedStep step(Op op, Machine before, int number, Function<Outcome, @Nullable Machine> checkState) {
+        // The strict comparison (STATE) has an extra check for rejected steps, which only the checker does. A guard
+        // returns null if the specification accepts the step.
         boolean hasShortcut = compare == Compare.REFINEMENT || (compare == Compare.STATE && op.guard(before) == null);
         if (!hasShortcut) {
             return checker.step(op, before, number);
@@ -53,6 +58,8 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
             if (after == null) {
                 return checker.judge(op, before, answer, number);
             }
+            // The design has made a choice of its own if it has picked another allowed outcome, or if checkState has
+            // returned a new state with the design's tags.
             boolean differsFromReference = allowed.byChoice() || after != allowed.machine();
             return JudgedStep.passed(answer, impl.adopted(after), differsFromReference);
         } catch (Throwable e) {
@@ -81,11 +88,14 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
      * tags.
      */
     private @Nullable Machine stateWithActualTags(Machine spec) {
-        if (spec.managed() && !impl.matchesTagStorage(spec)) {
+        boolean hasDynamicTagStorage = spec.managed();
+        if (hasDynamicTagStorage && !impl.matchesTagStorage(spec)) {
             return null;
         }
         Machine chosen = impl.abstraction().withActualTags(spec);
-        return (chosen == spec || compare.refines()) && mapsStoredTags(chosen) ? chosen : null;
+        boolean tagsAreEqual = chosen == spec;
+        boolean tagsMayDiffer = compare.refines();
+        return (tagsAreEqual || tagsMayDiffer) && mapsStoredTags(chosen) ? chosen : null;
     }
 
     /** Whether each page that the last step has mapped holds the tags that its program stored. */
@@ -93,11 +103,12 @@ record RunShortcuts(Implementation impl, Compare compare, Oracle oracle, StepChe
         for (HardwareEvent event : impl.events()) {
             if (event instanceof HardwareEvent.PteWritten written
                     && m.alive(written.mm())
-                    && m.mm(written.mm()).ptes().get(written.va()) instanceof Pte.Present entry
-                    && !m.page(entry.page())
-                            .tags()
-                            .equals(m.stored(written.mm(), written.va()).tags())) {
-                return false;
+                    && m.mm(written.mm()).ptes().get(written.va()) instanceof Pte.Present entry) {
+                    var actualTags = m.page(entry.page()).tags();
+                    var storedTags = m.stored(written.mm(), written.va()).tags();
+                    if (!actualTags.equals(storedTags)) {
+                        return false;
+                    }
             }
         }
         return true;

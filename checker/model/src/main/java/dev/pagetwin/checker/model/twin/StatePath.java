@@ -13,7 +13,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The place of a {@link Difference}: the way from the top of the state down to one field. The path that is printed as
  * {@code mm A / pte v0 / dirty} has three parts, of which the first two select an entry of a map.
  *
- * <p>What is no part of the state has a path of one part, such as {@link #RESULT}.
+ * <p>A difference outside the state, as in the {@link #RESULT} of a step, has a path of a single part.
  *
  * @param parts the parts, outermost first; at least one
  */
@@ -28,12 +28,18 @@ public record StatePath(List<Part> parts) {
     /** The label of the saved tags that a design has leaked. */
     static final String LEAKED_TAGS = "leaked tag storage";
 
-    /** The label of what is still allocated after teardown. The steps of the teardown may follow it. */
+    /**
+     * The label of what is still allocated after teardown. The label may go on with the steps of the teardown, as in
+     * "memory in use after munmap".
+     */
     static final String MEMORY_IN_USE = "memory in use";
 
     private static final String SEPARATOR = " / ";
 
-    /** A part with a key, as a file has it: a label, and a process, a symbol such as {@code v0} or a number. */
+    /**
+     * Matches a part with a key in a counterexample file, such as {@code pte v0}. Group 1 is the label. Group 2 is the
+     * key: a process's letter, a symbol such as {@code v0}, or a number.
+     */
     private static final Pattern LABEL_AND_KEY = Pattern.compile("([a-z][a-zA-Z ]*) ([A-Z]|[opsv]?[0-9]+)");
 
     /**
@@ -58,7 +64,7 @@ public record StatePath(List<Part> parts) {
         return new StatePath(List.of(new Part(label, "")));
     }
 
-    /** Reads a path in the form that a counterexample file has, which is that of {@link #toString}. */
+    /** Reads a path from a counterexample file, which has the format of {@link #toString}. */
     static StatePath read(String text) {
         List<Part> parts = new ArrayList<>();
         for (String part : text.split(SEPARATOR, -1)) {
@@ -71,7 +77,7 @@ public record StatePath(List<Part> parts) {
         return new StatePath(parts);
     }
 
-    /** This path below a further part. */
+    /** Returns this path with one more part in front, which has the given label. */
     StatePath below(String label) {
         List<Part> longer = new ArrayList<>(parts);
         longer.add(0, new Part(label, ""));
@@ -98,7 +104,7 @@ public record StatePath(List<Part> parts) {
         return startsAt("slot");
     }
 
-    /** Whether the path is that of a field of a page frame, such as its {@code tags}. */
+    /** Whether the path names a field of a page frame, such as its {@code tags}. */
     public boolean isFieldOfPage(String field) {
         return parts.size() == 2 && startsAt("page") && endsAt(field);
     }
@@ -112,31 +118,34 @@ public record StatePath(List<Part> parts) {
         return first().label().equals(label) && !first().key().isEmpty();
     }
 
-    /** Whether the path is that of something that is never freed. */
+    /** Whether the path names a leak: saved tags or memory that is never freed. */
     public boolean isLeak() {
         return first().label().equals(LEAKED_TAGS) || first().label().startsWith(MEMORY_IN_USE);
     }
 
     /** The {@link ObjectSymbols} of the pages, addresses and slots along the path, outermost first. */
     public Set<String> symbols() {
-        // The label of a stalled call names pages too, so the keys alone are not enough.
+        // The keys alone are not enough. For a call that cannot finish, the label itself names pages.
         return ObjectSymbols.in(toString());
     }
 
     /** Whether a process, page, address or slot with this symbol lies on the path. */
     public boolean mentions(String symbol) {
-        // The label of a stalled call names its process and page.
+        // For a call that cannot finish, the process and page are words of the label, and not keys.
         return parts.stream()
                 .anyMatch(part -> part.key().equals(symbol)
                         || List.of(part.label().split(" ")).contains(symbol));
     }
 
-    /** The path with {@code n} for each number, which is the same whichever page or slot shows a failure. */
+    /**
+     * The path with each number replaced by {@code n}, as in {@code page pn / tags}. The same bug then has the same
+     * path, whichever page or slot shows it.
+     */
     public String withoutNumbers() {
         return toString().replaceAll("[0-9]+", "n");
     }
 
-    /** Two paths are equal if a file records them alike. */
+    /** Two paths are equal if their texts are equal. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof StatePath path && toString().equals(path.toString());

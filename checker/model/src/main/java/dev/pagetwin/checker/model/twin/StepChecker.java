@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>Only this class fails a step. {@link RunShortcuts} and {@link QuickChecks} recognise common passing steps at less
- * cost, and leave all others to it.
+ * cost, and leave all other steps to this class.
  *
  * <p>A <em>monitor</em> is a rule about the hardware events of a step, such as its PTE writes and TLB flushes. A
  * <em>promise</em> ({@link DesignPromise}) is something that every design must guarantee, whatever it chooses.
@@ -83,12 +83,12 @@ public final class StepChecker {
         return judge(op, before, allowed, answer, impl.events(), number);
     }
 
-    /** Judges the current state as that of a step that has done nothing. */
+    /** Judges the current state alone, as if a step had just succeeded without changing anything. */
     JudgedStep judgeState(Machine spec, int number) {
         Outcome unchanged = new Outcome(Result.OK, spec);
         try {
             HangDetector.begin(impl.kernel().geometry());
-            return judge(null, spec, Allowed.exactly(unchanged), Result.OK, List.of(), number);
+            return judge(/* op= */ null, spec, Allowed.exactly(unchanged), Result.OK, /* events= */ List.of(), number);
         } catch (Throwable e) {
             return crashed(unchanged, e, number);
         }
@@ -116,9 +116,11 @@ public final class StepChecker {
             Op taken = compare.refines() ? Refinement.chosen(op, answer) : op;
             broken.addAll(oracle.judge(new TakenStep(before, taken, answer, after.machine())));
         }
+        // The monitors, and then the properties that the design's author has added.
         broken.addAll(oracle.judge(before, events));
         broken.addAll(impl.ownProperties().broken(after.machine()));
         if (compare.refines()) {
+            // Some properties describe only the reference's way of doing things. A legal choice may break them.
             broken.removeIf(property -> Refinement.permits(property, after.machine(), after.accounting(), events));
             // An invariant's name tells the user more, so a promise is named only if no invariant is broken.
             if (broken.isEmpty()) {
@@ -163,10 +165,12 @@ public final class StepChecker {
     }
 
     /**
-     * The names of the state invariants that the observed state breaks. Those that count the holders of each page take
-     * quadratic time, so a large machine skips them if its mappings and counts equal the specification's.
+     * The names of the state invariants that the observed state breaks. Some invariants count the holders of each page,
+     * such as the PTEs that map it, and take quadratic time. A large machine skips these invariants if its mappings and
+     * counts equal the specification's.
      */
     private List<String> brokenInvariants(Machine spec, Observed after) {
+        // brokenBy() returns null if the two states differ only by legal choices, so that the mappings are equal.
         boolean needsNoCounting = ModelSize.isLarge(spec.bounds())
                 && Refinement.brokenBy(spec, after.machine()) == null
                 && after.accounting().equals(impl.expectedAccounting(after.machine()));
@@ -200,6 +204,7 @@ public final class StepChecker {
     /** Fails a step that has passed so far, if a call cannot finish or teardown leaks from the state after it. */
     private JudgedStep checkProgress(JudgedStep passed, int number) {
         Stall stall = impl.stall();
+        // A stall is not proven if the search for a way to finish has stopped at its limit of states.
         if (stall != null && !stall.proven()) {
             throw new Unsupported(
                     "the progress check of step " + number + " gave up after " + LivenessCheck.MAX_STATES + " states");
@@ -207,14 +212,16 @@ public final class StepChecker {
         return stall == null ? passed : JudgedStep.failed(passed.outcome(), stall.at(number));
     }
 
-    /** Fails a step in which the implementation has thrown, be it while it ran or while it was observed. */
+    /**
+     * Fails a step in which the implementation has thrown, either while running the step or while its state was read.
+     */
     JudgedStep crashed(Outcome specified, Throwable thrown, int number) {
         Throwable failure = Thrown.caught(thrown);
         List<String> broken = compare.refines() ? List.of(propertyBrokenBy(failure)) : List.of();
         return JudgedStep.failed(specified, Divergence.thrown(number, failure, broken));
     }
 
-    /** The name of the property that an exception violates, judged by its type and by those of its causes. */
+    /** The name of the property that an exception violates, judged by the types of the exception and its causes. */
     private static String propertyBrokenBy(Throwable thrown) {
         for (Throwable cause = thrown; cause != null; cause = cause.getCause()) {
             if (cause instanceof LostMemory) {

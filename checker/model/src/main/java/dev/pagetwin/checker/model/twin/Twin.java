@@ -81,7 +81,7 @@ public final class Twin {
      */
     @API(status = API.Status.INTERNAL)
     public Twin(Bounds bounds, Kernel kernel, Compare compare, Observer observer) {
-        this(bounds, null, new Implementation(kernel, bounds), compare, observer);
+        this(bounds, /* design= */ null, new Implementation(kernel, bounds), compare, observer);
     }
 
     private Twin(Bounds bounds, @Nullable Design design, Implementation impl, Compare compare, Observer observer) {
@@ -99,12 +99,14 @@ public final class Twin {
      * without steps that could be shrunk.
      */
     private static Implementation boot(Bounds bounds, Design design, Compare compare) {
+        // Tell the watchdog what to throw if the boot never returns.
         Watchdog.follow(loop -> {
             throw UnshrunkFailure.atBoot(design, bounds, compare, Watchdog.hangIn(loop));
         });
         try {
             return new Implementation(design.boot(bounds), bounds);
         } catch (RuntimeException | LinkageError | AssertionError | StackOverflowError e) {
+            // Only a crash in pagetwin's own implementation is wrapped. The caller handles the other exceptions.
             if (isRefusal(e) || !Thrown.isByImplementation(e)) {
                 throw e;
             }
@@ -201,8 +203,8 @@ public final class Twin {
 
     /**
      * Like {@link #step}, but skips the state invariants if both sides end in the same state; see
-     * {@link RunShortcuts#stepQuickly}. That is sound only until the specification has adopted a choice of the design,
-     * so from then on every check runs.
+     * {@link RunShortcuts#stepQuickly}. That shortcut is valid only in states that the specification reaches by itself.
+     * Once it has adopted a choice of the design, every check runs.
      */
     @Nullable
     Divergence stepQuickly(Op op) {
@@ -235,8 +237,9 @@ public final class Twin {
     }
 
     /**
-     * Records the next step, and returns the operation to run. That is {@code op} without its race if the race cannot
-     * happen now, as in a file of steps that was written for another design.
+     * Records the next step, and returns the operation to run. Normally that is {@code op} itself. If {@code op} has a
+     * race with another CPU that cannot happen now, the race is dropped. That occurs in a file of steps that was
+     * written for another design.
      */
     private Op beginStep(Op op) {
         if (divergence != null) {

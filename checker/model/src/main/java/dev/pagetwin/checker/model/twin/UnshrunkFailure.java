@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Ends a check with a failure that cannot be shrunk, because its steps cannot be run again: the implementation crashes
- * while it boots, does not return from a step, or does not fail twice in the same way. The message says which.
+ * Ends a check with a failure that cannot be shrunk (reduced to fewer steps), because its steps cannot be run again:
+ * the implementation crashes while it boots, does not return from a step, or does not fail twice in the same way. The
+ * message says which.
  */
 public final class UnshrunkFailure extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -36,12 +37,12 @@ public final class UnshrunkFailure extends RuntimeException {
     }
 
     /**
-     * A crash during boot. A counterexample needs at least one step and any first step would fail, so an mmap stands
-     * in.
+     * A crash during boot. A counterexample needs at least one step. Any first step would fail, so an mmap serves as a
+     * placeholder.
      */
     static UnshrunkFailure atBoot(Design design, Bounds bounds, Compare compare, Throwable crash) {
-        List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), 1, Prot.RW, /* mte= */ false));
-        Divergence divergence = Divergence.thrown(1, crash, List.of());
+        List<Op> first = List.of(new Mmap(MmId.of(0), Va.of(0), /* len= */ 1, Prot.RW, /* mte= */ false));
+        Divergence divergence = Divergence.thrown(/* step= */ 1, crash, /* broken= */ List.of());
         return new UnshrunkFailure(
                 "The implementation fails while it boots, before step 1.", design, bounds, compare, first, divergence);
     }
@@ -53,14 +54,14 @@ public final class UnshrunkFailure extends RuntimeException {
      */
     static UnshrunkFailure endless(
             Design design, Bounds bounds, Compare compare, List<Op> ops, StackTraceElement loop) {
-        Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), List.of());
+        Divergence divergence = Divergence.thrown(ops.size(), Watchdog.hangIn(loop), /* broken= */ List.of());
         String reason = "The step was given up after " + Watchdog.MAX_SECONDS + " seconds of CPU time.";
         UnshrunkFailure failure = new UnshrunkFailure(reason, design, bounds, compare, ops, divergence);
         failure.isEndless = true;
         return failure;
     }
 
-    /** A failure that has not shown again in the same steps. */
+    /** A failure that did not occur again when the same steps were replayed. */
     public static UnshrunkFailure notRepeated(
             Design design, Bounds bounds, Compare compare, List<Op> ops, Divergence divergence) {
         String reason = "The same steps do not always fail. Look for a static field that kernels or threads share.";

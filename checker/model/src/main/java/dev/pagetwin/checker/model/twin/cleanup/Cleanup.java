@@ -50,7 +50,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Unmap everything, and read back the shmem pages that no process had mapped.
  *   <li>Free the rest, and end a running swapoff.
  *   <li>With <i>dynamic tag storage</i>, where a block of frames holds either tags or data, store data in each block,
- *       to see that the design gives it up.
+ *       to check that the design releases a block that no longer holds tags.
  * </ol>
  *
  * <p>These are ordinary steps of the {@link LiveRun}, so each is checked. They may include operations that the run's
@@ -104,13 +104,13 @@ public final class Cleanup {
      */
     public void append() {
         run.checkState();
-        appendKeeping(null);
+        appendKeeping(/* survivor= */ null);
     }
 
     /**
      * Like {@link #append}, but without the first comparison. For a run that goes on afterwards.
      *
-     * @param survivor the process that is to stay alive, or null to keep whichever teardown leaves
+     * @param survivor the process that is to stay alive, or null if any process may be the last to remain
      * @throws IllegalStateException as {@link #append} does
      */
     public void appendKeeping(@Nullable MmId survivor) {
@@ -147,8 +147,8 @@ public final class Cleanup {
     }
 
     /**
-     * Finishes every call and unlocks every folio, and carries on after a step that returns an error. A running swapoff
-     * is left running.
+     * Finishes every call and unlocks every folio, and carries on after a step that returns an error. A running
+     * swapoff is left running.
      */
     public void finishCalls() {
         boolean finished = false;
@@ -160,12 +160,14 @@ public final class Cleanup {
     /**
      * Reads either the swapped-out or the other pages of all VMAs.
      *
-     * @param unreadShmem the offsets of the shmem pages that are still to be read; those that are read here are removed
+     * @param unreadShmem the offsets of the shmem pages that are still to be read. This method removes the offset of
+     *     each page that it reads
      */
     private void readMappings(boolean inSwap, List<Offset> unreadShmem) {
         for (MmId mm : run.machine().mms().keys()) {
             for (Va va : run.machine().mm(mm).vmas().keys()) {
                 if (!run.isOver() && isInSwap(mm, va) == inSwap) {
+                    // The offset in the shmem file; null for an anonymous page.
                     Offset offset = run.machine().offset(mm, va);
                     if (read(mm, va) && offset != null) {
                         unreadShmem.remove(offset);
@@ -231,13 +233,14 @@ public final class Cleanup {
     private void readShmemBack(List<Offset> offsets) {
         MmId mm = run.machine().mms().keys().get(0);
         Va va = Va.of(0);
+        // False sorts before true, so the swapped-out pages come last.
         offsets.sort(Comparator.comparing(offset -> run.machine().file().swapped(offset) != null));
         for (Offset offset : offsets) {
             SharedFile file = run.machine().file();
             if (!file.entries().has(offset)) {
                 continue;
             }
-            // The ghost state has the tags that user space has last stored.
+            // The ghost state is the specification's record of what user space has last stored.
             boolean expectsTags = !file.ghost().at(offset).tags().isZero();
             if (call(new Shmem.Mmap(mm, va, ONE_PAGE, offset, Prot.RW, /* mte= */ expectsTags))) {
                 run.reach(goals.access(mm, va, /* write= */ false));
@@ -267,12 +270,14 @@ public final class Cleanup {
         }
         Vma vma = run.machine().mm(mm).vmas().at(va);
         if (run.machine().swapoffRunning()) {
+            // Let the swapoff bring the page back, as try_to_unuse() does.
             run.reach(goals.unuse(mm, va));
         }
         if (!vma.prot().readable()) {
             call(new Mprotect(mm, va, ONE_PAGE, Prot.RO, vma.mte()));
         }
         if (!run.reach(goals.access(mm, va, /* write= */ false))) {
+            // The fault has not succeeded, probably for lack of a free frame. Make room, and try again.
             discardResidentPages();
             run.reach(goals.access(mm, va, /* write= */ false));
         }
@@ -292,8 +297,8 @@ public final class Cleanup {
     }
 
     /**
-     * Frees the pages that are in memory. Swap can hold more pages than memory, so those that were already read must
-     * make room for the others.
+     * Frees the pages that are in memory. Swap can hold more pages than memory, so the pages that were already read
+     * must make room for the pages still in swap.
      */
     public void discardResidentPages() {
         finishCalls();
@@ -305,7 +310,8 @@ public final class Cleanup {
             }
         }
         for (Pfn page : run.machine().folios().keys()) {
-            // What is left in the swap cache goes by freeing its slot, or else by reclaim.
+            // Remove each page that is left in the swap cache. Free its slot if possible, and otherwise reclaim the
+            // page.
             boolean isInSwapCache =
                     !run.machine().free(page) && run.machine().folio(page).cached();
             if (isInSwapCache && !run.takeIfEnabled(new FreeSwap(page))) {
@@ -318,7 +324,8 @@ public final class Cleanup {
     /** Frees the pages and swap entries of a range, and keeps its VMAs. */
     public void discard(MmId mm, Va va, int pages) {
         Offset offset = run.machine().offset(mm, va);
-        call(offset == null ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(offset));
+        boolean isAnonymous = offset == null;
+        call(isAnonymous ? new Madvise(mm, va, pages, Advice.DONTNEED) : new Punch(offset));
     }
 
     /** Takes the first step of a call if that is enabled, and then finishes all calls. Returns whether it began. */
@@ -333,7 +340,10 @@ public final class Cleanup {
         tearDownUntil(op -> false);
     }
 
-    /** Takes the steps of teardown until there is none, the next one matches, or it cannot begin. */
+    /**
+     * Takes the steps of teardown until no step is left, the next step matches {@code stopsBefore}, or the next step
+     * cannot begin.
+     */
     private void tearDownUntil(Predicate<Op> stopsBefore) {
         Op op = Teardown.next(run.machine());
         while (op != null && !stopsBefore.test(op)) {
@@ -372,8 +382,8 @@ public final class Cleanup {
     }
 
     /**
-     * Stores data in blocks of dynamic tag storage, and frees it again. A design may keep idle blocks reserved for
-     * tags, but must give each of them up when data needs it.
+     * Stores data in blocks of dynamic tag storage, and frees it again. A design may keep a block reserved for tags
+     * although no page uses it, but must release the block when data needs it.
      *
      * @param blocks selects the blocks, by their first frame
      */
@@ -393,6 +403,7 @@ public final class Cleanup {
                 if (!blocks.test(block)) {
                     continue;
                 }
+                // Choose some frames of this block, but no more than there are addresses to map them at.
                 List<Pfn> frames = goals.framesForData(region.blockPages()).stream()
                         .limit(addressesWithoutVma.size())
                         .map(block::plus)

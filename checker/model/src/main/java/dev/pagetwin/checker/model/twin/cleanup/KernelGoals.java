@@ -63,13 +63,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>enabled</em>, which means that the specification's guard accepts it in this state. So a goal works from any
  * state, on a machine of any size, and whatever the design has chosen before.
  *
- * <p>Where the kernel has a choice, this class always makes the same one. Random tests override the protected methods
- * to vary it. Throughout, {@code m} is the specification's state, and the argument {@code OK} lets an allocation
- * succeed.
+ * <p>Where the kernel has a choice, this class always chooses the same way. Random tests override the protected methods
+ * to vary the choices. Throughout, {@code m} is the specification's state, and the argument {@code OK} lets an
+ * allocation succeed.
  */
 public class KernelGoals {
-    /** Caches {@link #plainCallSteps} for each process. */
-    private static final Map<MmId, Op[]> PLAIN_CALL_STEPS = new ConcurrentHashMap<>();
+    /** Caches {@link #choicelessCallSteps} for each process. */
+    private static final Map<MmId, Op[]> CHOICELESS_CALL_STEPS = new ConcurrentHashMap<>();
 
     /** The order of a single page. */
     private static final int ORDER_0 = 0;
@@ -114,7 +114,10 @@ public class KernelGoals {
         return 0;
     }
 
-    /** Chooses the frames of an idle tag storage block in which the cleanup stores data, as indices into the block. */
+    /**
+     * Chooses the frames in which the cleanup stores data, within a block of tag storage that no longer holds tags.
+     * Returns indices into the block.
+     */
     protected List<Integer> framesForData(int blockPages) {
         return List.of(0);
     }
@@ -176,8 +179,9 @@ public class KernelGoals {
     }
 
     /**
-     * The next step of swapping a folio out, or null. The folio's lock shows how far that has got: a shmem folio is
-     * locked for pageout, an anonymous one for reclaim, and an unlocked one is still to be isolated.
+     * The next step of swapping a folio out, or null. The folio's lock shows how far the swap-out has got. An unlocked
+     * folio must first be isolated. After that, a shmem folio has the lock {@code PAGEOUT}, and an anonymous folio has
+     * the lock {@code RECLAIM}.
      */
     private @Nullable Op reclaimStep(Machine m, Pfn head) {
         Folio folio = m.folio(head);
@@ -192,6 +196,7 @@ public class KernelGoals {
             Op afterUnmap = first(m, writeOrDrop);
             return afterUnmap != null ? afterUnmap : atMapping(m, head, (mm, va) -> new Reclaim.Unmap(mm, va, OK, OK));
         }
+        // The folio is not isolated yet. If it cannot be, it may first need swap slots.
         Op isolate = first(m, new Reclaim.EndWriteback(head), new Reclaim.Isolate(head), new Pageout.Isolate(head));
         return isolate != null ? isolate : withSlots(m, folio.order(), slot -> new Reclaim.AddToSwap(head, slot));
     }
@@ -220,9 +225,11 @@ public class KernelGoals {
             if (slot == null) {
                 return null;
             }
-            if (m.cachedAt(slot) == null) {
+            boolean isInSwapCache = m.cachedAt(slot) != null;
+            if (!isInSwapCache) {
                 return withFrames(m, ORDER_0, page -> new Readahead(slot, page));
             }
+            // Only a shmem page has a file offset.
             return first(m, offset == null ? new Unuse(mm, va) : new Shmem.Unuse(offset));
         };
     }
@@ -283,11 +290,13 @@ public class KernelGoals {
     public Goal migrate(Pfn page) {
         Goal copy = m ->
                 m.free(page) ? null : withFrames(m, m.folio(page).order(), to -> new Migrate.Copy(m.head(page), to));
+        // Unmap the folio, take the copy step a single time, and then finish the migration.
         return freeze(page).then(copy.once()).then(finish());
     }
 
     /** Replaces the PTEs of a folio by migration entries. */
     public Goal freeze(Pfn page) {
+        // Isolate the folio, and then unmap one PTE after the other.
         return step(new Migrate.Isolate(page)).then(m -> atMapping(m, m.head(page), Migrate.Unmap::new));
     }
 
@@ -319,8 +328,8 @@ public class KernelGoals {
     }
 
     /**
-     * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a plain step, a step that
-     * needs a new page, and at last a step that gives the call up.
+     * The next step of a process's call, or null. Tries in turn: a step for a batch of PTEs, a step that needs no
+     * choice of a frame or slot, a step that needs a new page, and at last a step that gives the call up.
      */
     protected final @Nullable Op callStep(Machine m, MmId mm) {
         if (!m.alive(mm) || m.mm(mm).call() == null) {
@@ -331,7 +340,7 @@ public class KernelGoals {
             op = first(m, new Batch.Zap(mm), new Batch.Fork(mm), new Batch.Move(mm), new Batch.Protect(mm));
         }
         if (op == null) {
-            op = first(m, PLAIN_CALL_STEPS.computeIfAbsent(mm, KernelGoals::plainCallSteps));
+            op = first(m, CHOICELESS_CALL_STEPS.computeIfAbsent(mm, KernelGoals::choicelessCallSteps));
         }
         if (op == null && bypassesSwapCache()) {
             op = withFrames(m, ORDER_0, page -> new SwapIn.Read(mm, page, /* bypass= */ true));
@@ -347,9 +356,9 @@ public class KernelGoals {
 
     /**
      * The steps that continue a call of the process, and need no choice of a frame or slot. They are derived from the
-     * list of all operations, so that a new one needs no entry here.
+     * list of all operations, so that a new operation needs no entry here.
      */
-    private static Op[] plainCallSteps(MmId mm) {
+    private static Op[] choicelessCallSteps(MmId mm) {
         List<Op> givingUp = List.of(waysToGiveUp(mm));
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -367,7 +376,10 @@ public class KernelGoals {
         return steps.toArray(Op[]::new);
     }
 
-    /** Whether an operation is a later step of a call: it can end something, and is rejected if no call is running. */
+    /**
+     * Whether an operation is a later step of a call, and not its first step. A later step is rejected if no call is
+     * running, and its declaration says that it can end work in progress.
+     */
     private static boolean continuesCall(OpKind kind) {
         return kind.ends() != Ends.NOTHING && kind.rejections().contains(Rejection.NO_SUCH_CALL);
     }
@@ -425,7 +437,7 @@ public class KernelGoals {
 
     /**
      * Walks the PTEs and migration entries of a folio, as a reverse map walk does, and builds a step for each. Returns
-     * the first such step that is enabled and allowed, or null.
+     * the first of these steps that is enabled and allowed, or null.
      */
     protected final @Nullable Op atMapping(Machine m, Pfn head, BiFunction<MmId, Va, Op> step) {
         List<MmId> mms = m.mms().keys();
@@ -447,6 +459,7 @@ public class KernelGoals {
 
     /** Builds a step with 2^order free frames. Returns null if no frames make it enabled and allowed. */
     protected final @Nullable Op withFrames(Machine m, int order, Function<Pfn, Op> step) {
+        // The placement works with frame numbers. The lambdas say whether a frame is free, and build the step for it.
         return frames.choose(m, order, pfn -> m.free(Pfn.of(pfn)), pfn -> step.apply(Pfn.of(pfn)), allowed);
     }
 

@@ -25,12 +25,18 @@ import java.util.TreeSet;
 /**
  * Coverage of a search: completed, failed and rejected steps per operation, and how often each property's precondition
  * held.
+ *
+ * <p>A property is an invariant or a <em>monitor</em>, which is a rule about the hardware events of a step. The
+ * <em>design</em> is the scheme for managing memory tags that is under test.
  */
 public final class Coverage implements Observer, Serializable {
     private static final long serialVersionUID = 1L;
 
+    /** The counts of each operation, by its name. */
     private final TreeMap<String, Counts> operations = new TreeMap<>();
+    /** How often the precondition of each property held, by the property's name. */
     private final TreeMap<String, Long> preconditions = new TreeMap<>();
+    /** How often contpte blocks were folded, unfolded or otherwise changed. */
     private final EnumMap<BlockChange, Long> blocks = new EnumMap<>(BlockChange.class);
     private final RaceCoverage races = new RaceCoverage();
 
@@ -40,7 +46,10 @@ public final class Coverage implements Observer, Serializable {
     /** The broken monitors that do not fail a step, but only ask for a human's review. */
     private final TreeSet<String> forReview = new TreeSet<>();
 
-    /** For each of the design's "sometimes" conditions, whether it has ever held. */
+    /**
+     * For each "sometimes" condition, whether it has ever held. The design's author declares these conditions as
+     * situations that a search should reach at least once.
+     */
     private final TreeMap<String, Boolean> conditions = new TreeMap<>();
 
     private long steps;
@@ -49,6 +58,7 @@ public final class Coverage implements Observer, Serializable {
     public static final class Counts implements Serializable {
         private static final long serialVersionUID = 1L;
 
+        /** The number of steps that completed successfully. */
         private long taken;
         private long failed;
         private final TreeMap<Rejection, Long> rejected = new TreeMap<>();
@@ -166,7 +176,7 @@ public final class Coverage implements Observer, Serializable {
 
     /** Merges the coverage of another search. */
     public void add(Coverage other) {
-        other.operations.forEach((name, theirs) -> counted(name, theirs.taken, theirs.failed, theirs.rejected));
+        other.operations.forEach((name, added) -> counted(name, added.taken, added.failed, added.rejected));
         other.preconditions.forEach(this::judged);
         other.blocks.forEach(this::changed);
         races.add(other.races);

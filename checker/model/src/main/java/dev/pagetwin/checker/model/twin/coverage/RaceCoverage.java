@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 public final class RaceCoverage implements Serializable {
     private static final long serialVersionUID = 1L;
 
+    /** The index of each kind of operation in {@link Ops#KINDS}, which is its column in the table of counts. */
     private static final Map<OpKind, Integer> COLUMNS = IntStream.range(0, Ops.KINDS.size())
             .boxed()
             .collect(Collectors.toUnmodifiableMap(Ops.KINDS::get, Function.identity()));
@@ -33,9 +34,11 @@ public final class RaceCoverage implements Serializable {
     /** Counts a step once for each activity that was in progress before it. */
     void count(Machine before, OpKind kind) {
         int column = COLUMNS.getOrDefault(kind, 0);
-        // Visit each set bit, lowest first.
+        // activeIn() returns one bit for each activity in progress. Visit the set bits, lowest first: the expression
+        // "active &= active - 1" clears the lowest set bit.
         for (long active = InFlight.activeIn(before); active != 0; active &= active - 1) {
-            taken[Long.numberOfTrailingZeros(active)][column]++;
+            int activity = Long.numberOfTrailingZeros(active);
+            taken[activity][column]++;
         }
     }
 
@@ -56,7 +59,7 @@ public final class RaceCoverage implements Serializable {
     public List<Race> neverReached() {
         List<Race> never = new ArrayList<>();
         forEach((race, n) -> {
-            if (n == 0 && ImpossibleRaces.why(race) == null) {
+            if (n == 0 && !isKnownImpossible(race)) {
                 never.add(race);
             }
         });
@@ -67,13 +70,17 @@ public final class RaceCoverage implements Serializable {
     public List<Race> reachedThoughImpossible() {
         List<Race> wrong = new ArrayList<>();
         forEach((race, n) -> {
-            if (n > 0 && ImpossibleRaces.why(race) != null) {
+            if (n > 0 && isKnownImpossible(race)) {
                 wrong.add(race);
             }
         });
         return wrong;
     }
 
+    private static boolean isKnownImpossible(Race race) {
+        return ImpossibleRaces.why(race) != null;
+    }
+    
     /** The number of distinct races covered. */
     public int reached() {
         int covered = 0;

@@ -70,7 +70,9 @@ public sealed interface Harm {
         /** The words between an event and its consequence. */
         public static final String SO = ", so ";
 
-        /** Joins words and ids to an event. The first {@link MmId} among them is the process concerned. */
+        /**
+         * Builds an event by concatenating words and ids. The first {@link MmId} among them is the process concerned.
+         */
         public static Event of(String property, Object... phrase) {
             StringBuilder opening = new StringBuilder();
             StringBuilder closing = new StringBuilder();
@@ -84,7 +86,7 @@ public sealed interface Harm {
                     opening.append(piece);
                 }
             }
-            return new Event(property, opening.toString(), process, closing.toString(), "");
+            return new Event(property, opening.toString(), process, closing.toString(), /* consequence= */ "");
         }
 
         /** Returns a copy with this consequence. */

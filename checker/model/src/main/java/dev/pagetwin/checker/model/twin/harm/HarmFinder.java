@@ -34,13 +34,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>{@link #findHarm}: something has already happened, such as lost tags or a leak.
- *   <li>{@link #findRisk}: nothing is lost yet, but the state invites it, as a dirty page that is marked clean does.
+ *   <li>{@link #findRisk}: nothing is lost yet, but a loss may follow. An example is a dirty page that is marked clean.
  * </ul>
  *
  * <p>Most sentences come from the invariants and monitors, each of which has a template for its effect. In a template,
- * <code>{0}</code> stands for the first part of the place of the violation and <code>{1}</code> for the rest. Without a
- * <code>{1}</code>, <code>{0}</code> is the whole place. A template may end in a consequence, which begins with
- * {@link Harm.Event#SO}.
+ * <code>{0}</code> stands for the first part of the place of the violation and <code>{1}</code> for the rest. For the
+ * place "A v0", they are the process A and the address v0. Without a <code>{1}</code>, <code>{0}</code> is the whole
+ * place. A template may end in a consequence, which begins with {@link Harm.Event#SO}.
  */
 final class HarmFinder {
     /** The property of a harm that no invariant names: the implementation must agree with the specification. */
@@ -54,7 +54,10 @@ final class HarmFinder {
 
     private static final Set<Kind> ANY_KIND = Set.of(Kind.values());
 
-    /** The sentence that replaces the general one of each invariant after a store by the process. */
+    /**
+     * More specific templates, by the name of the invariant. They replace the invariant's general template if the
+     * process has itself stored the content.
+     */
     private static final Map<String, OwnStore> AFTER_OWN_STORE = Map.of(
             "NoLostData", new OwnStore("the data that {0} stored at {1} is lost", Set.of(Kind.DATA)),
             "NoLostTags", new OwnStore("the tags that {0} stored at {1} are lost", Set.of(Kind.TAGS)),
@@ -73,6 +76,7 @@ final class HarmFinder {
     static @Nullable Harm findHarm(
             Machine before, List<HardwareEvent> events, Machine after, Accounting accounting, Stores stores) {
         for (Invariant invariant : Invariants.ALL) {
+            // harm() is the invariant's template. It is empty if user space cannot see a violation.
             Place place = invariant.harm().isEmpty() ? null : firstViolation(invariant, after, accounting);
             if (place != null) {
                 return harmOf(invariant, place, after, stores);
@@ -96,11 +100,13 @@ final class HarmFinder {
      * The potential effect of a step that has caused no loss yet, or null.
      *
      * @param expected the specification's state after the step
-     * @param sameResult whether both sides returned the same result, without which their folios may rightly differ
+     * @param sameResult whether both sides returned the same result. If not, their folios may differ for a good reason,
+     *     and are not compared
      */
     static @Nullable Harm findRisk(
             Machine before, Machine expected, Machine after, Accounting accounting, Stores stores, boolean sameResult) {
         for (Invariant invariant : Invariants.ALL) {
+            // risk() is the template for a violation that may lead to a loss. It is empty if there is no such danger.
             Place place = invariant.risk().isEmpty() ? null : firstViolation(invariant, after, accounting);
             if (place != null) {
                 return fill(invariant.name(), invariant.risk(), place);
@@ -162,7 +168,10 @@ final class HarmFinder {
         return fill(name, invariant.harm(), place);
     }
 
-    /** Whether the content that is expected at the place comes from a store of one of these kinds to that place. */
+    /**
+     * Whether a store of one of these kinds has written the content that is expected at the place. A place is either a
+     * process and an address, or an offset in the shmem file.
+     */
     private static boolean hasStoredAt(Place place, Set<Kind> kinds, Machine m, Stores stores) {
         List<Object> parts = place.parts();
         if (parts.size() != 2) {
@@ -172,6 +181,7 @@ final class HarmFinder {
             boolean isMapped = m.mms().has(mm) && m.mm(mm).vmas().has(va);
             return isMapped && stores.explain(kinds, mm, va, m.stored(mm, va));
         }
+        // The ghost state is the specification's record of what user space has last stored.
         return parts.get(1) instanceof Offset offset
                 && m.file().ghost().has(offset)
                 && stores.explainSharedPage(kinds, m.file().ghost().at(offset));
@@ -195,6 +205,8 @@ final class HarmFinder {
                 if (vma.locked() && wasPresent && pte instanceof Pte.Swap) {
                     return disagreement(id, " has mlocked ", va, ", but it is swapped out");
                 }
+                // Protections are ordered by how much they permit. A call that holds the mmap lock may have changed the
+                // VMA, but not yet its PTEs.
                 if (!after.mmapLocked(id)
                         && pte instanceof Pte.Mapped entry
                         && entry.prot().compareTo(vma.prot()) > 0) {
@@ -216,11 +228,12 @@ final class HarmFinder {
                 Pfn specified = folioOf(expected, expected.mm(id).ptes().get(va));
                 Pfn actual = folioOf(after, pte);
                 boolean mustBeDirty = specified != null && isDirty(expected, specified);
+                // A swap entry without a folio in the swap cache claims that the slot is up to date.
                 boolean countsAsClean = actual == null ? pte instanceof Pte.Swap : !isDirty(after, actual);
                 if (mustBeDirty && countsAsClean) {
-                    boolean isOwn =
+                    boolean wasStoredByProcess =
                             expected.mm(id).vmas().has(va) && stores.explain(ANY_KIND, id, va, expected.stored(id, va));
-                    Harm.Event event = isOwn
+                    Harm.Event event = wasStoredByProcess
                             ? disagreement("the content that ", id, " stored at ", va, " is wrongly marked clean")
                             : disagreement("the content of ", id, " at ", va, " is wrongly marked clean");
                     return event.so("reclaim may discard it");
@@ -254,14 +267,14 @@ final class HarmFinder {
 
     /** Finds a folio that is wrongly free, wrongly clean, or left locked with no call in progress. */
     private static @Nullable Harm findWrongFolio(Machine expected, Machine after) {
-        boolean isIdle = !after.mms().any(mm -> mm.call() != null);
+        boolean noCallInProgress = !after.mms().any(mm -> mm.call() != null);
         for (Pfn page : expected.folios().keys()) {
             Folio actual = after.folios().get(page);
             if (actual == null) {
                 if (after.free(page)) {
                     return disagreement("page frame ", page, " is freed while still in use");
                 }
-            } else if (isIdle && actual.locked() && !expected.folio(page).locked()) {
+            } else if (noCallInProgress && actual.locked() && !expected.folio(page).locked()) {
                 return disagreement("page frame ", page, " is never unlocked").so("its waiters hang");
             } else if (isDirty(expected, page) && !isDirty(after, page)) {
                 return disagreement("page frame ", page, " is wrongly marked clean")
@@ -312,14 +325,15 @@ final class HarmFinder {
     private static <K extends Id> @Nullable K firstCountedTooHigh(
             IdMap<K, Integer> expected, IdMap<K, Integer> counted) {
         for (K id : counted.keys()) {
-            if (counted.at(id) > (expected.has(id) ? expected.at(id) : 0)) {
+            int expectedCount = expected.has(id) ? expected.at(id) : 0;
+            if (counted.at(id) > expectedCount) {
                 return id;
             }
         }
         return null;
     }
 
-    /** An effect that no invariant names. The words and ids of {@code phrase} are joined to its sentence. */
+    /** An effect that no invariant names. The words and ids of {@code phrase} are concatenated to form its sentence. */
     private static Harm.Event disagreement(Object... phrase) {
         return Harm.Event.of(AGREEMENT, phrase);
     }

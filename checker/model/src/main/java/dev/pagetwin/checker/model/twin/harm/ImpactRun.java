@@ -78,7 +78,8 @@ public final class ImpactRun {
                 if (impact.harm != null) {
                     return impact;
                 }
-                if (impact.step(op) == null) {
+                boolean isInconclusive = impact.step(op) == null;
+                if (isInconclusive) {
                     return null;
                 }
                 continue;
@@ -100,7 +101,7 @@ public final class ImpactRun {
         return impact;
     }
 
-    /** Boots a run that compares states, even if the original one has compared only results. */
+    /** Boots a run that compares states, even if the original run has compared only results. */
     private static LiveRun boot(Bounds bounds, Design design, Compare compare) {
         return new LiveRun(
                 new Twin(bounds, design, compare == Compare.RESULTS ? Compare.STATE : compare, Observer.NONE));
@@ -145,7 +146,7 @@ public final class ImpactRun {
                     HarmFinder.wrongResult(
                             Ops.kindOf(op).name(), specOutcome.result().text(), implResult));
         }
-        // The step had to fail because someone else holds the page, but the implementation has gone ahead.
+        // The step should have failed because someone else holds the page, but the implementation has gone ahead.
         boolean ignoredExtraReference = hasExtraReference(op)
                 && specOutcome.result() instanceof Result.Failed
                 && implResult.equals(Result.OK.text());
@@ -196,6 +197,7 @@ public final class ImpactRun {
             Machine now = impl.machine(twin.machine());
             // A step that wrongly asks for a retry, and leaves a state that the run was in before, is a livelock.
             boolean retriesWrongly = implResult.equals(AGAIN) && !expected.equals(AGAIN);
+            // impl.machine(earlier) is the implementation's current state, with the earlier record of stores.
             if (retriesWrongly
                     && statesBeforeSteps.stream()
                             .anyMatch(earlier -> impl.machine(earlier).equals(earlier))) {
@@ -220,9 +222,9 @@ public final class ImpactRun {
     }
 
     /**
-     * Finds a state whose record of stores is valid after the step. If both sides have returned the same, that is the
-     * specification's new state. Otherwise it is the state before the step, provided that the step cannot have changed
-     * what is stored. Returns null if neither is valid.
+     * Finds a state whose record of stores is valid after the step. If both sides have returned the same result,
+     * returns the specification's new state. Otherwise returns the state before the step, provided that the step cannot
+     * have changed what is stored. Returns null if neither state is valid.
      */
     private static @Nullable Machine findValidRecord(Op op, Machine before, Outcome specOutcome, String implResult) {
         if (implResult.equals(specOutcome.result().text())) {
@@ -260,8 +262,8 @@ public final class ImpactRun {
     }
 
     /**
-     * Runs one step on specification and implementation, from the latter's state. Returns the specification's result,
-     * or null if the run has become inconclusive.
+     * Runs one step on both sides. The specification starts from the implementation's state. Returns the
+     * specification's result, or null if the run has become inconclusive.
      */
     public @Nullable Result step(Op op) {
         try {

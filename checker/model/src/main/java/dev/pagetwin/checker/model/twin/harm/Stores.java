@@ -34,6 +34,8 @@ public final class Stores {
     /** The value of a store by a racing CPU. Such a store writes whatever is already there, so it matches any value. */
     private static final int SAME_VALUE = -1;
 
+    private static final int ONE_PAGE = 1;
+    
     /** A store of one value to a range of pages. */
     private record Write(Kind kind, MmId mm, Va first, int pages, int value) {
         /** Whether this wrote the value. A stored tag 0 does not count, since untagged memory has it too. */
@@ -51,26 +53,26 @@ public final class Stores {
 
     private final List<Write> writes = new ArrayList<>();
 
-    /** Takes note of a step, if it is a store that has succeeded, or races with one. */
+    /** Records the stores of a step: the step itself if it is a successful store, and a racing store by another CPU. */
     public void add(Op step, Result result) {
         PteRace race = Raced.accessDuring(step);
         if (race != null && race.access() == RacingAccess.STORE) {
-            writes.add(new Write(Kind.DATA, race.mm(), race.va(), 1, SAME_VALUE));
+            writes.add(new Write(Kind.DATA, race.mm(), race.va(), ONE_PAGE, SAME_VALUE));
         }
         if (!result.equals(Result.OK)) {
             return;
         }
         Op op = Raced.without(step);
         if (op instanceof Store store) {
-            writes.add(new Write(Kind.DATA, store.mm(), store.va(), 1, store.data()));
+            writes.add(new Write(Kind.DATA, store.mm(), store.va(), ONE_PAGE, store.data()));
         } else if (op instanceof Bulk.Populate range) {
             writes.add(new Write(Kind.DATA, range.mm(), range.va(), range.len(), range.data()));
         } else if (op instanceof Stg stg) {
-            writes.add(new Write(Kind.TAGS, stg.mm(), stg.va(), 1, stg.tag()));
+            writes.add(new Write(Kind.TAGS, stg.mm(), stg.va(), ONE_PAGE, stg.tag()));
         } else if (op instanceof TagRange granules) {
-            writes.add(new Write(Kind.TAGS, granules.mm(), granules.va(), 1, granules.tag()));
+            writes.add(new Write(Kind.TAGS, granules.mm(), granules.va(), ONE_PAGE, granules.tag()));
         } else if (op instanceof TagHeap heap) {
-            writes.add(new Write(Kind.TAGS, heap.mm(), heap.va(), 1, heap.tag()));
+            writes.add(new Write(Kind.TAGS, heap.mm(), heap.va(), ONE_PAGE, heap.tag()));
         } else if (op instanceof Bulk.SetTags range) {
             writes.add(new Write(Kind.TAGS, range.mm(), range.va(), range.len(), range.tag()));
         }
@@ -85,12 +87,18 @@ public final class Stores {
         return writes.stream().anyMatch(write -> write.kind == kind && write.wrote(value) && isAtPlace.test(write));
     }
 
-    /** Whether the data, or one of the tags, that the process expects at this address is from its own store there. */
+    /**
+     * Whether the process has itself stored the {@code expected} content at this address. It is enough that the data or
+     * one of the tags matches a store of one of these kinds.
+     */
     boolean explain(Set<Kind> kinds, MmId process, Va va, Content expected) {
         return explain(kinds, expected, write -> write.covers(process, va));
     }
 
-    /** The same for a page of the shared file, to which a store through any mapping may have gone. */
+    /**
+     * Like {@code explain}, but for a page of the shared file. Any process may have stored to that page at any address,
+     * so every store counts.
+     */
     boolean explainSharedPage(Set<Kind> kinds, Content expected) {
         return explain(kinds, expected, write -> true);
     }

@@ -44,8 +44,8 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * The abstraction function: reads the implementation's state through a {@link KernelView}, and builds the
  * specification's {@link Machine} that it stands for. The two sides can then be compared with {@code equals}.
  *
- * <p>Some differences cannot be seen by any program. To tolerate one, this class copies the value from the
- * specification's state, which the methods take as {@code spec}. This is the only place where the strict comparison
+ * <p>Some differences cannot be seen by any program. To tolerate such a difference, this class copies the value from
+ * the specification's state, which the methods take as {@code spec}. This is the only place where the strict comparison
  * tolerates anything; {@code Refinement} adds the choices that a design may make. The complete list of tolerances:
  *
  * <ul>
@@ -53,14 +53,14 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  *   <li>The data of a free frame, an unused swap slot, or a slot whose page is in the swap cache reads as zero: the
  *       next owner overwrites it, or the cached page holds it.
  *   <li>Saved tags are optional while a tagged page is in the swap cache: the page holds the tags.
- *   <li>A page that was read into the swap cache but is not mapped yet, or its migration copy, may already have the
- *       slot's saved tags: they are not visible. Once it leaves the swap cache, only a page fault still holds a
- *       reference, and will drop it.
+ *   <li>A page that was read into the swap cache but is not mapped yet may already have the slot's saved tags, since no
+ *       program can see them. So may a migration copy of that page. If the page leaves the swap cache unmapped, its
+ *       tags do not matter either: only a page fault still refers to it, and will drop it.
  *   <li>A page may lack its tags until the page fault sets its PTE.
  *   <li>The content of a slot with swap count 0 is taken from the specification. Saved tags are optional there
  *       and in the swap slot cache, but must be gone once the slot is free.
- *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is: hardware records a write for
- *       the whole block. The specification adopts that bit, because later steps read it.
+ *   <li>With contpte, a PTE may be dirty because another PTE of the same folio and mm is dirty: hardware records a
+ *       write for the whole block. The specification adopts that bit, because later steps read it.
  *   <li>A PTE may be young or old where the specification leaves the access flag unknown: an access to another page of
  *       the folio may have been recorded for the block.
  *   <li>Ghost state (the values that user space last stored) is copied from the specification.
@@ -110,7 +110,7 @@ public final class Abstraction {
     /**
      * Decodes the implementation's return code.
      *
-     * @throws IllegalArgumentException if it is none of {@link ResultCode}'s
+     * @throws IllegalArgumentException if the number is not a valid {@link ResultCode}
      */
     public static Result result(long resultCode) {
         if (ResultCode.isRejected(resultCode)) {
@@ -141,7 +141,7 @@ public final class Abstraction {
         return new HardwareEvent.Translation(
                 PteCodec.isZero(word) ? zeroPage(bounds) : Pfn.of(PteCodec.pfn(word)),
                 PteCodec.isCont(word),
-                PteCodec.prot(word) == Prot.RW,
+                /* writable= */ PteCodec.prot(word) == Prot.RW,
                 /* writes= */ PteCodec.permits(word),
                 PteCodec.isTagged(word),
                 PteCodec.isDirty(word),
@@ -180,7 +180,7 @@ public final class Abstraction {
     void appendBlock(int mm, int written, LongArrayList key) {
         key.add(view.alive(mm) ? 1 : 0);
         // Round down to the start of the block, whose size is a power of two.
-        int first = written & -bounds.contPtes();
+        int first = written & ~(bounds.contPtes() - 1);
         int end = Math.min(first + bounds.contPtes(), bounds.vas());
         for (int va = first; view.alive(mm) && va < end; va++) {
             long pte = view.rawPte(mm, va);
@@ -241,6 +241,7 @@ public final class Abstraction {
 
     /** Builds the implementation's state, and takes the content of each frame from {@code pages}. */
     private Machine machine(Machine spec, Function<Pfn, Page> pages) {
+        // IdMap.of() calls its function for each id, and leaves out the ids for which it returns null.
         Map<SlotId, ReportedMachine.Slot> differing = swap.differingSlots(spec);
         return new Machine(
                 spec.bounds(),
@@ -258,7 +259,8 @@ public final class Abstraction {
     /** The implementation's reference counts and leaked saved tags. */
     public Accounting accounting(Machine spec) {
         List<String> leakedTags = leakedTags();
-        List<Pfn> framesWithDynamicStorage = spec.managed() ? spec.bounds().pfns() : List.of();
+        boolean hasDynamicTagStorage = spec.managed();
+        List<Pfn> framesWithDynamicStorage = hasDynamicTagStorage ? spec.bounds().pfns() : List.of();
         return new Accounting(
                 IdMap.of(spec.bounds().pfns(), id -> view.refcount(id.index())),
                 IdMap.of(spec.bounds().pfns(), id -> view.mapcount(id.index())),
@@ -307,6 +309,7 @@ public final class Abstraction {
      */
     public boolean matchesTagStorage(Machine spec, ReferenceCounts expectedCounts) {
         for (Pfn id : spec.bounds().pfns()) {
+            // reserved() says whether the page has tag storage.
             if (spec.page(id).reserved() != view.reserved(id.index())) {
                 return false;
             }
@@ -392,13 +395,14 @@ public final class Abstraction {
 
     /** Whether the blocks of dynamic tag storage begin at the expected frames, and have the expected user counts. */
     private boolean agreesOnBlocks(ReferenceCounts expectedCounts) {
+        // managed() lists all frames if the machine has dynamic tag storage, and otherwise no frame.
         for (Pfn page : expectedCounts.managed()) {
-            boolean begins = expectedCounts.beginsBlock(page);
+            boolean isBlockStart = expectedCounts.beginsBlock(page);
             int frame = page.index();
-            if (begins != beginsStorageBlock(frame)) {
+            if (isBlockStart != beginsStorageBlock(frame)) {
                 return false;
             }
-            if (begins && expectedCounts.storageUsers(frame) != view.blockUsers(frame)) {
+            if (isBlockStart && expectedCounts.storageUsers(frame) != view.blockUsers(frame)) {
                 return false;
             }
         }
@@ -439,7 +443,8 @@ public final class Abstraction {
     }
 
     /**
-     * The content of a page. Tags that are restored before it is mapped, or only when its PTE is set, are tolerated.
+     * The content of a page. The implementation may restore tags earlier or later than the specification, while no
+     * program can see them. The page is then returned with the specification's tags.
      */
     private Page pageWithTolerances(Pfn id, Machine spec) {
         int pfn = id.index();
@@ -457,8 +462,9 @@ public final class Abstraction {
     }
 
     /**
-     * Whether an unmapped page may have tags that the specification has not restored yet. In the swap cache, they must
-     * be the saved tags of its slot. Outside it, only a swap-in that is about to drop the page may still hold it.
+     * Whether an unmapped page may have tags that the specification has not restored yet. If the page is in the swap
+     * cache, its tags must be the saved tags of its slot. Otherwise the page must belong to a swap-in that has lost it
+     * from the swap cache, and so will drop it.
      */
     private boolean mayHaveTagsEarly(Pfn id, Page page, Machine spec) {
         SlotId slot = spec.slotOf(swapCacheHolder(id, spec));
@@ -471,7 +477,10 @@ public final class Abstraction {
         return page.tags().equals(spec.tagStore().saved().get(slot));
     }
 
-    /** During migration, whichever of source and destination holds the swap cache entry; otherwise the page itself. */
+    /**
+     * Returns the page that holds the swap cache entry for this page's content. During a migration that is the source
+     * until the commit, and the destination afterwards. Without a migration, it is the page itself.
+     */
     private static Pfn swapCacheHolder(Pfn id, Machine spec) {
         if (spec.folio(id).moved()) {
             // The page is the source of a migration that is committed.

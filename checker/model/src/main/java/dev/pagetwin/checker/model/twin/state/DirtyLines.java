@@ -8,8 +8,8 @@ import java.util.List;
 
 /**
  * The dirty cache lines of dynamic tag storage, derived from the writes and cache maintenance of a kernel.
- * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache need
- * never evict, so a written line stays dirty until software cleans it.
+ * A block's memory is cached in two ways: as its own data, and as the tags of the pages that it covers. A cache may
+ * keep a line forever, so a written line stays dirty until software cleans it.
  *
  * <p>With <em>dynamic tag storage</em>, the memory that holds tags is divided into blocks, and a block that no tagged
  * page needs may hold ordinary data. Before a block changes its use, the lines of the old use must be cleaned, or a
@@ -43,7 +43,8 @@ final class DirtyLines {
         for (TagRegion region : regions) {
             int offset = frame - region.tagStart();
             if (offset >= 0 && offset < region.tagPages()) {
-                dirty[frame - offset % region.block()] |= DATA;
+                int blockStart = frame - offset % region.block();
+                dirty[blockStart] |= DATA;
             }
         }
     }
@@ -67,14 +68,17 @@ final class DirtyLines {
         return (dirty[block] & DATA) != 0;
     }
 
-    /** The first page, free or not, whose dirty tag lines belong in a block; or {@link Ids#NO_PFN}. */
+    /**
+     * Among the pages whose tags this block stores, finds the first with dirty tag lines. Free pages count too. Returns
+     * {@link Ids#NO_PFN} if there is none.
+     */
     int firstWithDirtyTags(int block) {
         for (TagRegion region : regions) {
             int offset = block - region.tagStart();
             if (offset < 0 || offset >= region.tagPages()) {
                 continue;
             }
-            // Each frame of tag storage holds the tags of ratio() pages.
+            // Each frame of tag storage holds the tags of ratio() pages, and a block holds the tags of span() pages.
             int first = region.memStart() + offset * region.ratio();
             for (int pfn = first; pfn < first + region.span() && region.holds(pfn); pfn++) {
                 if ((dirty[pfn] & TAGS) != 0) {

@@ -30,8 +30,8 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 public final class EventLog implements HardwareListener {
     /**
      * The types of event. The listener method of the same name shows the arguments of each. Booleans are 0 or 1, and
-     * unused arguments are 0. In BLOCK_RESERVED and BLOCK_RELEASED, a block is one of dynamic tag storage: a group of
-     * frames that holds either tags or data.
+     * unused arguments are 0. In BLOCK_RESERVED and BLOCK_RELEASED, "block" means a block of dynamic tag storage: a
+     * group of frames that holds either tags or data.
      */
     private enum EventType {
         ALLOCATED,
@@ -129,7 +129,8 @@ public final class EventLog implements HardwareListener {
         for (int at = 0; at < log.size(); at += EVENT_WORDS) {
             HardwareEvent event = decode(at);
             events.add(event);
-            // Only an implementation that folds PTEs has contpte blocks. A write of several pages is one to a PMD.
+            // Add each contpte block once. Only an implementation that folds PTEs has such blocks. An event for several
+            // pages is the write of a PMD, which belongs to no block.
             if (abstraction.folds()
                     && event instanceof HardwareEvent.PteWritten written
                     && written.pages() == 1
@@ -144,10 +145,10 @@ public final class EventLog implements HardwareListener {
         return events;
     }
 
-    /** A number that identifies the contpte block of a written PTE among those of all processes. */
+    /** A number that identifies the contpte block of a written PTE among the blocks of all processes. */
     private int blockNumber(HardwareEvent.PteWritten written) {
         // Round down to the start of the block, whose size is a power of two.
-        int firstVa = written.va().index() & -bounds.contPtes();
+        int firstVa = written.va().index() & ~(bounds.contPtes() - 1);
         return written.mm().index() * bounds.vas() + firstVa;
     }
 
@@ -177,6 +178,7 @@ public final class EventLog implements HardwareListener {
     public void appendTo(LongArrayList key) {
         key.add(log.size());
         key.addAll(log);
+        // If the implementation folds PTEs, decode() also reads the contpte block around each written PTE.
         for (int at = 0; abstraction.folds() && at < log.size(); at += EVENT_WORDS) {
             if (log.get(at) == EventType.PTE_WRITTEN.ordinal()) {
                 int mm = (int) log.get(at + 1);
@@ -327,6 +329,7 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void held(int va, long pte) {
+        // The other CPU's TLB holds this translation.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.Held(Va.of(va), Abstraction.validTranslation(bounds, pte)));
         }
