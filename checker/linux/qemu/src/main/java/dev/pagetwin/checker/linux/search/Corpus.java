@@ -123,7 +123,7 @@ public final class Corpus {
 
     private final DifferingStates differingStates = new DifferingStates();
 
-    /** The steps of budget that were spent when a plain call last took a new path through the patch. */
+    /** The total steps spent at the moment when a plain call last took a new path through the patch. */
     private long stepsAtLastNewPath;
 
     /** Whether a transition that is not idle has come {@code NEAR} the patch or has {@code HIT} it. */
@@ -198,8 +198,8 @@ public final class Corpus {
     }
 
     /**
-     * Stores a transition. If the same move was made in the same state before, the one whose {@link Result} comes later
-     * in that enum is kept.
+     * Stores a transition. If the same move was made in the same state before, only one of the two transitions is kept.
+     * The {@link Result} that is declared later wins, so a failure replaces a pass.
      */
     private void keepForReport(Transition transition) {
         if (transition.result() == Result.FAILED_PRIVATELY) {
@@ -221,6 +221,7 @@ public final class Corpus {
     }
 
     private static boolean entersChangedFunction(Transition transition) {
+        // The context identifies the code that the call ran in the changed functions. It is 0 if there is none.
         return transition.reach().context() != 0;
     }
 
@@ -329,15 +330,15 @@ public final class Corpus {
         return true;
     }
 
-    /** The nearest that such a move has come to the patch, in any state. */
+    /** Returns how near this call has ever come to the patch, in any state, process and pages. */
     public Distance distance(Move move) {
         return nearestDistanceByCall.getOrDefault(move.kind(), Distance.FAR);
     }
 
     /**
-     * Estimates the chance that a transition still takes its path if its start state gets the value {@code other}. The
-     * estimate is the rate at which calls took the path with that value, divided by the rate with the transition's own
-     * value of the same dimension. It may exceed 1.
+     * Estimates the chance that a call still takes the same path if one value of its start state is replaced by {@code
+     * other}. The estimate is the rate at which calls took the path with that value, divided by the rate with the
+     * transition's own value of the same dimension. It may exceed 1.
      *
      * <p>For example, if 80 % of the calls with {@code folio=pmd} took the path, and 20 % of those with another folio,
      * the chance for that other folio is about 0.25.
@@ -378,7 +379,7 @@ public final class Corpus {
     }
 
     /**
-     * Whether the calls that lead to a state may show a security bug: it, or a state on the way to it, follows a
+     * Whether the calls that lead to a state may show a security bug: this is so if any of these calls has had a
      * private failure.
      */
     public boolean isPrivate(State state) {
@@ -394,7 +395,10 @@ public final class Corpus {
                 .count();
     }
 
-    /** All kept transitions, shortest first. A transition after a private failure counts as such a failure too. */
+    /**
+     * All kept transitions, shortest first. A transition that follows a private failure is marked as a private failure
+     * too.
+     */
     public List<Transition> transitions() {
         return transitions.values().stream()
                 .map(transition ->

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>The queue alternates between two ways to choose:
  *
  * <ol>
- *   <li>It takes the most promising of all transitions, which is the one with the lowest {@link #penalty}.
+ *   <li>It takes the most promising of all transitions, as rated by {@link #penalty}.
  *   <li>It finds the {@link Group} that has had the fewest turns, and takes the most promising transition of that
  *       group. Without this, a hunk of the patch that most calls run would crowd out a hunk that few calls run.
  * </ol>
@@ -57,7 +57,7 @@ public final class CorpusQueue {
     /** The transitions in which the unpatched kernel behaves otherwise. */
     private record DiffersFromBase() implements Group {}
 
-    /** The other transitions that have come equally near to the patch. */
+    /** The transitions at one distance from the patch, in which both kernels behave alike. */
     private record AtDistance(Distance distance) implements Group {}
 
     /**
@@ -151,7 +151,10 @@ public final class CorpusQueue {
         return taken;
     }
 
-    /** Takes up to {@code count} transitions whose start states agree in one dimension. */
+    /**
+     * Takes up to {@code count} transitions whose start states have the same value in the given {@link Dimension}, for
+     * example the same folio size.
+     */
     public List<Transition> nextAlike(int count, String dimension) {
         Transition first = poll();
         if (first == null) {
@@ -179,7 +182,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Gives a turn to the best transition that {@code fits}. Returns null if the candidates of this turn include none.
+     * Gives a turn to the best candidate that satisfies {@code fits}. The candidates are all items, or one group.
+     * Returns null if no candidate satisfies it.
      */
     private @Nullable Turn takeTurn(Predicate<Transition> fits) {
         readNewEntries();
@@ -199,8 +203,8 @@ public final class CorpusQueue {
     }
 
     /**
-     * Returns the members of the group within {@code limit} that has had the fewest turns, or all items if there is no
-     * such group.
+     * Returns the members of the group that has had the fewest turns. Only groups within the distance {@code limit}
+     * count. If no group is that near, all items are returned.
      */
     private List<Item> leastServedGroup(Distance limit) {
         List<Item> leastServed = items;
@@ -227,7 +231,7 @@ public final class CorpusQueue {
         }
     }
 
-    /** Adds the wanted ones among the entries that the corpus has gained since the last call. */
+    /** Reads the entries that the corpus has gained since the last call, and queues each entry that is wanted. */
     private void readNewEntries() {
         while (entriesRead < corpus.entries().size()) {
             Corpus.Entry entry = corpus.entries().get(entriesRead++);

@@ -32,7 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * first. A difference is described by the <em>facts</em> about the pages, such as a flag, that only one of the kernels
  * has.
  *
- * <p>A second queue has the same states for the checks of the paging rules, which are the rules on reclaim and mlock.
+ * <p>Each state is also put into a second queue. There it waits to be checked against the <em>paging rules</em>, which
+ * are the rules on reclaim and mlock.
  */
 public final class DifferingStates {
     /** How many calls a chain may add to the state in which the kernels first differed. */
@@ -44,7 +45,10 @@ public final class DifferingStates {
     /** Added to a state's penalty for each turn that it has had. */
     private static final int PENALTY_PER_TURN = 4;
 
-    /** This many non-default values of the start state add 1 to the penalty, since each may mask the harm. */
+    /**
+     * A start state is described by values such as {@code folio=pmd}. This many non-default values add 1 to the
+     * penalty, since an unusual value may hide the harm.
+     */
     private static final int UNUSUAL_VALUES_PER_PENALTY = 4;
 
     /** Each doubling of a program's cost, from this many steps of the budget, adds 1 to the penalty. */
@@ -63,7 +67,7 @@ public final class DifferingStates {
     }
 
     /**
-     * A state to go on from.
+     * A state in which the kernels differ, and in which further calls are to be made.
      *
      * @param differing the facts in which its pages differ. Empty if only a result, a VMA or a counter does.
      * @param calls how many calls its chain has made since the kernels first differed
@@ -82,7 +86,10 @@ public final class DifferingStates {
     private final Queue<Waiting> waiting =
             new PriorityQueue<>(Comparator.comparingInt(Waiting::penalty).thenComparingInt(Waiting::number));
 
-    /** The states whose turn is still running. A turn may find better states, so the next one waits for it. */
+    /**
+     * The states whose turn is still running. A state gets no second turn until its first has ended, since the first
+     * turn may find better states.
+     */
     private final Map<State, Waiting> running = new HashMap<>();
 
     /**
@@ -106,7 +113,7 @@ public final class DifferingStates {
     /** See {@link #causes()}. */
     private final List<DifferingState> causes = new ArrayList<>();
 
-    /** For each difference, the moves that have turned it into another one. */
+    /** For each difference, the moves (calls) after which the kernels differed in other facts than before. */
     private final Map<List<String>, Set<Move>> movesByChangedDifference = new HashMap<>();
 
     /** The differing states in which at least one further call has been made and read back. */
@@ -195,7 +202,7 @@ public final class DifferingStates {
      */
     private @Nullable Rank recordAndRank(PageDifference difference) {
         List<String> differing = difference.differing();
-        // For each rank, the features of which one must be new for the state to earn that rank.
+        // Each rank has a list of features. The state earns the rank if at least one of those features is new.
         Map<Rank, List<?>> features = Map.of(
                 Rank.NEW_DIFFERENCE, List.of(differing),
                 Rank.NEW_FACT, difference.ofBase(),
@@ -221,7 +228,10 @@ public final class DifferingStates {
         return causes;
     }
 
-    /** Returns the moves that have turned this difference into another one, and so are known to depend on it. */
+    /**
+     * Returns the moves that have changed this difference into a different one. These moves evidently depend on the
+     * differing facts.
+     */
     public Set<Move> actingOn(List<String> differing) {
         return movesByChangedDifference.getOrDefault(differing, Set.of());
     }
@@ -257,12 +267,16 @@ public final class DifferingStates {
         }
     }
 
-    /** Counts the calls of a job that have gone on from a differing state, and have been read back. */
+    /**
+     * Updates the statistics with the calls that a job has made in differing states. A call counts only if its pages
+     * were read back, and it had no injected failure.
+     */
     void count(JobResult result) {
         for (JobResult.TestedTransition tested : result.transitions()) {
             Transition transition = tested.transition();
             DifferingState candidate = byState.get(transition.from());
             boolean isReadBack = transition.result() == Result.PASSED || transition.result() == Result.COMPARED;
+            // Plain: without an injected failure. Idle: the transition made no call of its own.
             if (candidate != null && isReadBack && transition.plain() && !transition.idle()) {
                 followed.add(candidate.state);
                 chainEnds.add(transition.after());
@@ -271,17 +285,17 @@ public final class DifferingStates {
         }
     }
 
-    /** The number of differing states that no call has gone on from. */
+    /** The number of differing states in which no further call has been made. */
     public long unfollowed() {
         return byState.size() - followed.size();
     }
 
-    /** The number of differing states that some call has gone on from. */
+    /** The number of differing states in which a further call has been made. */
     public long followed() {
         return followed.size();
     }
 
-    /** The number of calls that have gone on from a differing state, each with its read-back. */
+    /** The number of calls that were made in a differing state, and then read back. */
     public long chains() {
         return chainEnds.size();
     }

@@ -49,10 +49,13 @@ public interface Engine extends AutoCloseable {
         private long stepsAlone;
 
         public Threads(Kernels kernels, int threads, Stop stop) {
-            this(kernels, threads, 0, stop);
+            this(kernels, threads, /* stepsAlone= */ 0, stop);
         }
 
-        /** The other threads start after {@code stepsAlone} steps, since each has to boot guests of its own. */
+        /**
+         * The other threads start after {@code stepsAlone} steps, because starting is costly: each thread has to boot
+         * guests of its own.
+         */
         public Threads(Kernels kernels, int threads, long stepsAlone, Stop stop) {
             this.stepsAlone = stepsAlone;
             AtomicBoolean closedFlag = new AtomicBoolean();
@@ -81,7 +84,8 @@ public interface Engine extends AutoCloseable {
          */
         @Override
         public JobResult take() {
-            // This thread works until the oldest job is done. A task that another thread has begun returns at once.
+            // This thread works until the oldest job is done. If another thread has begun a task, run() returns at
+            // once.
             for (FutureTask<JobResult> task : pending) {
                 if (pending.element().isDone()) {
                     break;

@@ -32,7 +32,7 @@ import java.util.function.BiConsumer;
  * <ul>
  *   <li>the cheapest transition that took it;
  *   <li>if the path ran new code, each transition with a new <em>feature</em>, which is a value of the start state or a
- *       type of call. The cheapest state alone might mask a bug, or the bug might depend on the caller;
+ *       type of call. One transition is not enough, since a bug may show only in some states or calls;
  *   <li>the first saved counterexample that took it.
  * </ul>
  */
@@ -56,8 +56,8 @@ public final class IndexBuilder implements Scheduler.Listener {
      * A transition that the index may keep.
      *
      * @param after the state whose last move is the call
-     * @param features a bit for each value of the start state, and one for the type of call; empty if the transition
-     *     has any of the three added costs
+     * @param features a bit for each value of the start state, and one for the type of call; empty if the transition is
+     * idle, has an injected failure, or is not judged by the specification
      */
     private record Candidate(State after, boolean idle, long cost, BitSet features) {
         static Candidate of(Transition transition) {
@@ -103,7 +103,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     private static final class FunctionTests {
         final Map<Integer, FunctionPath> paths = new LinkedHashMap<>();
 
-        /** The first counterexample on each path, as a position among the passing ones. */
+        /** The first counterexample on each path, as a position in {@code passingCounterexamples}. */
         final Map<Integer, Integer> counterexamples = new LinkedHashMap<>();
     }
 
@@ -149,6 +149,7 @@ public final class IndexBuilder implements Scheduler.Listener {
     @Override
     public long take(Strategy strategy, JobResult result) {
         for (JobResult.Failed failed : result.failures()) {
+            // "Ours" are the failures of the kernel being searched, which here is the base.
             Failure failure = failed.ours().get(0);
             failuresByTitle.putIfAbsent(failure.title(), new Finding(failed.earlier(), failed.program(), failure));
         }
@@ -166,6 +167,7 @@ public final class IndexBuilder implements Scheduler.Listener {
                 passingCounterexamples.add(file.name());
             }
         }
+        // The failures are only recorded and not judged, which costs no steps.
         return 0;
     }
 
@@ -216,7 +218,10 @@ public final class IndexBuilder implements Scheduler.Listener {
         path.keepIfNewFeature(candidate);
     }
 
-    /** Returns whether the code is new. Code that only idle transitions have run is still new for a call. */
+    /**
+     * Marks code as run, and returns whether any of it is new. For an idle candidate, new means that no transition has
+     * run it. For any other candidate, earlier runs by idle transitions do not count.
+     */
     private boolean markRun(Code code, Candidate candidate) {
         boolean isNew = code.addTo(ranByAnyTransition);
         return candidate.idle ? isNew : code.addTo(ranByCalls);

@@ -18,18 +18,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The findings and statistics of a {@link Job}. The result starts {@link #empty}, and the job adds to its lists as it
- * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch.
+ * runs. Each kind of job fills only some of them. The <em>base</em> is the kernel without the patch. A <em>fact</em> is
+ * one property of a page, such as a flag. A <em>read-back</em> swaps the pages out and reads them again.
  *
  * @param transitions each with the kernel code that its call ran
  * @param pageDifferences the states whose pages differ from those of the base
- * @param randomCalls the calls of whole programs, each with the code that it was the first of its program to run
+ * @param randomCalls the calls of random programs. Each has the code that no earlier call of its program ran.
  * @param schedules the races that have passed
  * @param replayed the verdicts on saved counterexamples
  * @param answers the outcomes of a litmus test's runs
  * @param points where the call of a litmus test's race can be preempted
  * @param errors a failure of QEMU that has cut the job short after it had found something
  * @param coverage the instructions that ran on the kernel under test
- * @param branches the outcomes of the branches that the patch has changed; those of the base have negative numbers
+ * @param branches the outcomes of the branches that the patch has changed; the branches of the base have negative
+ * numbers
  */
 public record JobResult(
         List<TestedTransition> transitions,
@@ -82,7 +84,7 @@ public record JobResult(
     /**
      * A state whose pages differ from those of the base, and whose read-back has passed.
      *
-     * @param differing see {@code ComparablePages.differencesFrom}
+     * @param differing the facts that only one of the kernels has; see {@code ComparablePages.differencesFrom}
      * @param ofBase the facts that any page has on the base
      * @param key identifies the VMAs, and the pages of both kernels
      * @param steps what it costs to reach the state
@@ -101,7 +103,10 @@ public record JobResult(
      */
     public record Schedule(State from, Race race, Reach reach, Code code, int points) {}
 
-    /** Runs of a litmus test that have one outcome, with the first of them and the code that its calls ran. */
+    /**
+     * A group of {@code count} runs of a litmus test with the same outcome, {@code answer}. The program and the code
+     * come from the first run of the group.
+     */
     public record Answered(Program program, Answer answer, int count, Code code) {
         public Answered plus(int more) {
             return new Answered(program, answer, count + more, code);
@@ -128,7 +133,7 @@ public record JobResult(
             List<Failure> ours,
             @Nullable Finding theirs) {
         public Failed(Finding finding) {
-            this(finding.earlier(), finding.program(), List.of(finding.failure()), null);
+            this(finding.earlier(), finding.program(), List.of(finding.failure()), /* theirs= */ null);
         }
     }
 }

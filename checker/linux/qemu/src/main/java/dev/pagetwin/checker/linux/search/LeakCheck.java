@@ -23,9 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       to find those that cause it.
  * </ol>
  *
- * <p>A race or an injected failure depends on exact timing, so it repeats only in the first program of a batch.
+ * <p>A race or an injected failure depends on exact timing, which earlier programs in the same boot disturb. So it is
+ * reproduced only if its program is the first of the batch.
  *
- * @param transitions the transitions that the programs stand for, or none
+ * @param transitions for each program, the tested call that it was made from; empty if the programs have another origin
  */
 public record LeakCheck(List<Program> programs, List<Transition> transitions) implements Job {
     /** Returns the job that checks these transitions with their read-back, or null if there are none. */
@@ -56,6 +57,7 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         Runner runner = worker.tested().runner();
         List<Outcome> outcomes = new ArrayList<>();
         List<Program> batch = new ArrayList<>();
+        // The loop also ends if a stop is requested.
         for (int i = 0; i < programs.size() && !worker.requested(); i++) {
             if (batch.isEmpty()) {
                 runner.reset(programs.get(i).setup());
@@ -63,12 +65,13 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
             Outcome outcome = runner.next(programs.get(i), /* profile= */ false);
             outcomes.add(outcome);
             worker.result().statistics().addChecks(outcome);
-            worker.report(batch, outcome, null);
+            worker.report(batch, outcome, /* theirs= */ null);
             if (!outcome.crashed()) {
                 batch.add(programs.get(i));
             }
             boolean endsBatch = outcome.crashed() || i == programs.size() - 1;
             if (endsBatch && !batch.isEmpty()) {
+                // After a crash the counters are lost, so the batch has to run again to measure their growth.
                 Runner.Reading growth = outcome.crashed() ? runner.growthOf(batch) : runner.growthNow(batch);
                 worker.result().statistics().addLeakCheck(growth.usage());
                 findCulprits(worker, batch, growth);
@@ -80,8 +83,8 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
 
     /**
      * Finds and reports the programs that have raised a leak counter or caused a late crash. Each suspect is repeated
-     * alone. If none fails alone, all programs are repeated together. Otherwise the remaining programs are measured
-     * again.
+     * alone. If no suspect fails alone, all programs are repeated together. If some suspects fail, the other programs
+     * are measured again without them.
      */
     private static void findCulprits(Worker worker, List<Program> programs, Runner.Reading growth) {
         Runner runner = worker.tested().runner();
@@ -120,10 +123,9 @@ public record LeakCheck(List<Program> programs, List<Transition> transitions) im
         List<Failure> failuresAfterLastCall = outcome.failures().stream()
                 .filter(failure -> failure.call() == 0)
                 .toList();
-        worker.report(
-                earlier,
-                new Outcome(outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, null),
-                null);
+        Outcome lateFailuresOnly = new Outcome(
+                outcome.program(), outcome.trace(), outcome.judged(), failuresAfterLastCall, /* abandoned= */ null);
+        worker.report(earlier, lateFailuresOnly, /* theirs= */ null);
         return !failuresAfterLastCall.isEmpty();
     }
 }

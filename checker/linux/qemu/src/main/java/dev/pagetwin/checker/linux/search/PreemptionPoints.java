@@ -33,8 +33,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param accesses for each delay, the instructions that access shared kernel memory then. On one CPU, all accesses of
  *     an atomic section have the same delay
- * @param unlocks the delays at which the call drops a lock or runs changed code; empty on one CPU if all accesses are
- *     known
+ * @param unlocks the delays at which the call drops a lock or runs changed code; empty if the guest has one CPU and
+ * {@code complete} is true, since the accesses then suffice
  * @param end a delay by which the call has returned
  * @param complete whether no access is missing
  */
@@ -58,25 +58,27 @@ public record PreemptionPoints(
         }
         int latency = subject.latency(Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP)));
         // An interrupt arrives later than its delay, so the latency is subtracted.
-        IntUnaryOperator delay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
+        IntUnaryOperator toDelay = time -> Math.max(0, Math.min(Arg.DELAY.max(), time - latency));
         Profile recorded = Objects.requireNonNullElse(
                 profileWithAccesses(runner.image(), new Program(setup.with(Arg.CPUS, 1), earlier), call), real);
-        NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, delay, setup.has(Arg.CPUS));
-        // A load or store that does not enter the kernel has no footprint.
+        NavigableMap<Integer, List<Integer>> accesses = accesses(recorded, real, toDelay, /* twoCpus= */ setup.has(Arg.CPUS));
+        // The footprint is the list of recorded accesses. If the call is a load or store that does not enter the
+        // kernel, there is nothing to record, so nothing is missing.
         boolean complete = recorded.footprint().complete()
                 || (call.type().access() && real.points().isEmpty());
         boolean accessesSuffice = complete && !setup.has(Arg.CPUS);
         List<Integer> unlocks = accessesSuffice
                 ? List.of()
                 : real.points().stream()
-                        .map(point -> delay.applyAsInt(point.delay()))
+                        .map(point -> toDelay.applyAsInt(point.delay()))
                         .toList();
-        return new PreemptionPoints(accesses, unlocks, delay.applyAsInt(real.length() + Math.abs(latency)), complete);
+        int end = toDelay.applyAsInt(real.length() + Math.abs(latency));
+        return new PreemptionPoints(accesses, unlocks, end, complete);
     }
 
     /**
-     * Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so its accesses share the first
-     * delay.
+     * Groups the recorded accesses by delay. One CPU cannot preempt an atomic section, so all accesses in the section
+     * get the delay of its first access.
      */
     private static NavigableMap<Integer, List<Integer>> accesses(
             Profile recorded, Profile real, IntUnaryOperator toDelay, boolean twoCpus) {
@@ -106,8 +108,11 @@ public record PreemptionPoints(
     }
 
     /**
-     * Maps times of the recorded run to the number of instructions by which the real run is later from then on. The
-     * drift is measured at the points that both runs have, which are matched by their context and their order.
+     * Measures the drift: by how many instructions the real run lags behind the recorded run. Each key is a time of the
+     * recorded run, and its value holds until the next key.
+     *
+     * <p>The drift is measured at the points, such as unlocks, that both runs have. The n-th point with some context in
+     * one run is matched with the n-th point with that context in the other run.
      */
     private static NavigableMap<Integer, Integer> driftByTime(Profile recorded, Profile real) {
         Map<Integer, Deque<Integer>> realTimesByContext = new HashMap<>();
@@ -139,9 +144,9 @@ public record PreemptionPoints(
     /** Up to {@code limit} delays that are spread evenly over the call, without the {@link #likelyDelays}. */
     public IntStream otherDelays(int limit) {
         int count = Math.min(limit, end);
-        int[] done = likelyDelays().toArray();
+        int[] likely = likelyDelays().toArray();
         return IntStream.range(0, count)
                 .map(i -> (int) ((long) i * end / count))
-                .filter(time -> Arrays.binarySearch(done, time) < 0);
+                .filter(time -> Arrays.binarySearch(likely, time) < 0);
     }
 }

@@ -16,7 +16,8 @@ import java.util.Map;
  *
  * <p>The budget is counted in the steps of {@link SearchBudget}. Each source has a weight, and the next job comes from
  * the source that has spent the fewest steps for its weight. Sources that do not
- * {@link Source#steersSearch steer the search} are the exception: they run one job at a time, on top of the budget.
+ * {@link Source#steersSearch steer the search} are the exception. Their results do not influence which other jobs are
+ * planned. They run one job at a time, and their steps do not count against the budget.
  *
  * <p>Results are taken in the order of submission, and the number of jobs planned ahead depends only on the steps
  * spent. So the same jobs run on any engine, with any number of threads.
@@ -47,9 +48,9 @@ public final class Scheduler {
      * The statistics of one strategy.
      *
      * @param run the number of tests, in {@link Strategy#unit}
-     * @param possible see {@link Source#possible}
+     * @param possible how many tests there are in all; see {@link Source#possible}
      * @param cost in steps
-     * @param leftOut see {@link Source#leftOut}
+     * @param leftOut the tests that were not run; see {@link Source#leftOut}
      */
     public record Row(Strategy strategy, long run, long possible, long cost, Map<String, Long> leftOut) {}
 
@@ -147,11 +148,15 @@ public final class Scheduler {
         }
     }
 
-    /** Submits the jobs that are due on top of the budget, and then as many other jobs as may run at a time. */
+    /**
+     * Submits jobs. First, each source that does not steer the search gets a job if one is due. Then the other sources
+     * get as many jobs as may run at a time.
+     */
     private void submitJobs(long limit, Engine engine) {
         // Towards the end, only jobs that will still run are planned.
-        long maxRunningJobs =
-                Math.min(SearchBudget.window(spent), 1 + (limit - spent) / SearchBudget.STEPS_PER_JOB / 2);
+        long jobsLeftInBudget = (limit - spent) / SearchBudget.STEPS_PER_JOB;
+        long maxJobsAhead = SearchBudget.window(spent);
+        long maxRunningJobs = Math.min(maxJobsAhead, 1 + jobsLeftInBudget / 2);
         for (Account account : accounts) {
             // The weight of a source that does not steer the search is a percentage of the search's steps.
             boolean isWithinShare = account.spent * PERCENT <= spent * account.share.weight();
@@ -246,6 +251,7 @@ public final class Scheduler {
                 leftOut.putAll(account.share.source().leftOut());
             }
         }
+        // A total of 0 means that the number of possible tests is unknown. Otherwise it is at least the number run.
         return new Row(strategy, testsRun, possible == 0 ? 0 : Math.max(testsRun, possible), cost, leftOut);
     }
 }

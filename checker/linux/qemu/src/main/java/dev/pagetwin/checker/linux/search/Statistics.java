@@ -63,7 +63,10 @@ public final class Statistics {
         other.groups.forEach((group, members) -> members.forEach((member, count) -> add(group, member, count)));
     }
 
-    /** Counts the checks of TLB rules, tag rules and invariants that were made in a program, and its detours. */
+    /**
+     * Counts the checks of TLB rules, tag rules and invariants that were made in a program. Also counts its detours;
+     * see {@link #addDetours}.
+     */
     public void addChecks(Outcome outcome) {
         outcome.monitoring().invariants().reached().forEach((name, count) -> add(CounterGroup.INVARIANT, name, count));
         add(Counter.STATES, outcome.trace().states().size());
@@ -95,7 +98,7 @@ public final class Statistics {
         }
     }
 
-    /** Counts a random program and its calls. */
+    /** Counts a random program, its calls that the specification has judged, and the successful calls by type. */
     public void addRandomProgram(Outcome outcome) {
         add(Counter.RANDOM_PROGRAMS, 1);
         add(Counter.CALLS, outcome.judged());

@@ -74,7 +74,10 @@ public final class Subject {
         this.startCost = runner.cost();
     }
 
-    /** Returns the runner for whole programs. Their work counts too, and they discard the entered state. */
+    /**
+     * Returns the runner, for running whole programs. Their work is counted too. Running a whole program discards the
+     * snapshot, so the entered path is forgotten here.
+     */
     public Runner runner() {
         enteredPath = null;
         return runner;
@@ -92,7 +95,7 @@ public final class Subject {
 
     /** Runs a path and pauses. Entering the same path again costs only a restore. */
     public Outcome enter(Program path) {
-        Outcome outcome = runner.pauseAfter(null, path);
+        Outcome outcome = runner.pauseAfter(/* earlier= */ null, path);
         boolean onlyRestored = outcome.paused() && Objects.equals(path, enteredPath);
         if (!onlyRestored) {
             enteredPath = path;
@@ -104,8 +107,8 @@ public final class Subject {
     }
 
     /**
-     * Runs the rest of a program that begins with the entered path. The program may be unchecked, which means that the
-     * specification does not judge its results, even if the path is checked.
+     * Runs the rest of a program that begins with the entered path. The setup of {@code program} decides whether the
+     * specification judges the results; see {@link Arg#UNCHECKED}. The setup of the path does not matter for that.
      */
     public Outcome resume(Program path, Program program) {
         Program withSetupOfPath = new Program(path.setup(), program.calls());
@@ -129,7 +132,7 @@ public final class Subject {
     /**
      * Makes one call after a path, and observes its effect.
      *
-     * @param earlier a program to run before the path, after which the kernel settles; or null
+     * @param earlier null, or a program to run first. The kernel gets time to settle before the path starts.
      * @param whole the path, the call, and then the calls that observe its effect
      */
     public Observed observe(@Nullable Program earlier, Program path, Program whole) {
@@ -153,8 +156,8 @@ public final class Subject {
     }
 
     /**
-     * Returns the calls after call {@code callNumber}, counted from 1, that read the system's counters, moved to the
-     * process of that call.
+     * Returns the calls of a program that read the system's counters after the tested call. They are changed to run in
+     * the process of the tested call, whose number {@code callNumber} is counted from 1.
      */
     private static List<Call> counterReads(Program program, int callNumber) {
         return program.calls().stream()

@@ -35,7 +35,10 @@ public record Transition(
         List<PageState> pages,
         List<Behaviour.Difference> differences) {
 
-    /** How far a transition was tested. If it is made twice, the result that comes later in this enum is kept. */
+    /**
+     * How far a transition was tested. The order matters: if a transition is made twice, the corpus keeps the result
+     * that is declared later here.
+     */
     public enum Result {
         /** The call did not run the patch, so its effect was not checked. */
         MISSED_PATCH,
@@ -87,7 +90,7 @@ public record Transition(
         return new Transition(from, move, program, reach, steps, other, List.of(), List.of());
     }
 
-    /** Whether a full comparison has found differences from the base. */
+    /** Whether a full comparison has found differences from the kernel without the patch. */
     public boolean hasDifferences() {
         return !differences.isEmpty();
     }
@@ -97,10 +100,14 @@ public record Transition(
     }
 
     public boolean ranPatch() {
+        // The path identifies the changed code that the call ran, and is 0 if there is none.
         return reach.path() != 0;
     }
 
-    /** Whether the two kernels are in comparable states after some calls. */
+    /**
+     * Whether the patched kernel can be compared with the unpatched one after these calls. An injected failure rules
+     * that out, and so does a call that is marked as not compared.
+     */
     public static boolean comparable(List<Move> moves) {
         return moves.stream().noneMatch(move -> move.injected() || move.has(CallRow.Flag.NOT_COMPARED));
     }

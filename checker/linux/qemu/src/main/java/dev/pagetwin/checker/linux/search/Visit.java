@@ -74,6 +74,7 @@ public final class Visit {
     public record Batch(List<Plan> plans, long steps) implements Job {
         @Override
         public void run(Worker worker) {
+            // The loop also ends if a stop is requested.
             for (int i = 0; i < plans.size() && !worker.requested(); i++) {
                 // After a failure, the job ends as soon as its steps are spent: a kernel that hangs is very costly.
                 if (!worker.result().failures().isEmpty() && worker.hasSpent(steps)) {
@@ -118,7 +119,7 @@ public final class Visit {
     /** The calls that build the state. The snapshot is taken after them. */
     private final Program stateProgram;
 
-    /** The calls made in this visit. Two moves may come to the same call, which is then made only once. */
+    /** The calls made in this visit. Two moves may translate to the same call, which is then made only once. */
     private final Set<Call> callsMade = new HashSet<>();
 
     private Visit(Worker worker, State state, AddressSpace space) {
@@ -143,7 +144,7 @@ public final class Visit {
         Subject base = worker.base();
         Result result = visit.judge(ours, base == null ? null : base.enter(visit.stateProgram));
         Program program = space.program(List.of(Move.IDLE.call()));
-        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, 0, result, List.of(), List.of());
+        Transition ended = new Transition(state, Move.IDLE, program, Reach.NONE, /* steps= */ 0, result, List.of(), List.of());
         visit.add(ended, Code.NONE, NO_KEY);
         return null;
     }
@@ -172,7 +173,8 @@ public final class Visit {
         if (base != null && checks.compares() && call.outcome.failure() == null) {
             return compare(transition, call.code, call.after, base);
         }
-        // If the patch deletes or replaces code, the path through that old code tells apart cases that now look alike.
+        // If the patch deletes or replaces code, two calls may run the same new code but different old code. So the
+        // base runs the call too, to tell such calls apart.
         boolean needsPathOnBase = transition.ranPatch()
                 && !transition.idle()
                 && !worker.kernels().patch().old().isEmpty();
@@ -195,6 +197,7 @@ public final class Visit {
      * the cases that {@link #make} lists.
      */
     private @Nullable MadeCall runCall(Move move) {
+        // Turn the move into a call with concrete pages.
         Call call = space.place(move);
         boolean isRepeat = !callsMade.add(call);
         AddressSpace after = isRepeat ? null : space.then(List.of(call));
@@ -208,7 +211,7 @@ public final class Visit {
         Trace.Completion completion = trace.completion(callNumber());
         boolean returnedWithoutInjection = completion != null && !completion.injected();
         if (call.has(Arg.FAIL_NTH) && outcome.failure() == null && returnedWithoutInjection) {
-            // fail-nth is beyond the last place at which this call can fail.
+            // The move asked for a failure at the n-th place that can fail, but the call has fewer such places.
             return null;
         }
         // An idle move gets the code of the whole program, and any other move only that of its own call.
@@ -222,8 +225,9 @@ public final class Visit {
     }
 
     /**
-     * Adds the transition of a call that did not run the patch, without examining its effect. The base is asked only
-     * about a failure, or about a possible regression in a program that ran changed code elsewhere.
+     * Adds the transition of a call that did not run the patch, without examining its effect. The base runs the program
+     * in only two cases: the program has failed, or the call may be a regression and another call of the program ran
+     * changed code.
      */
     private Outcome addMiss(MadeCall call) {
         Outcome outcome = call.outcome;
@@ -303,7 +307,7 @@ public final class Visit {
      * not make the result FAILED, since it is confirmed only later.
      */
     private Result judge(Outcome ours, @Nullable Outcome theirs) {
-        worker.report(List.of(), ours, theirs);
+        worker.report(/* earlier= */ List.of(), ours, theirs);
         if (isSensitive(ours) || (theirs != null && isSensitive(theirs))) {
             return Result.FAILED_PRIVATELY;
         }
@@ -339,8 +343,8 @@ public final class Visit {
 
     /** Makes a call again on both kernels with all observables, and adds its transition. */
     private Outcome compare(Transition unjudged, Code code, AddressSpace after, Subject base) {
-        Subject.Observed ourView = worker.tested().observe(null, stateProgram, comparisonProgram(after));
-        Subject.Observed baseView = base.observe(null, stateProgram, comparisonProgram(after));
+        Subject.Observed ourView = worker.tested().observe(/* earlier= */ null, stateProgram, comparisonProgram(after));
+        Subject.Observed baseView = base.observe(/* earlier= */ null, stateProgram, comparisonProgram(after));
         Transition transition = unjudged.with(judge(ourView.outcome(), baseView.outcome()));
         // A run that ends early has not read the later observables.
         if (ourView.outcome().completed() && baseView.outcome().completed()) {
@@ -386,8 +390,8 @@ public final class Visit {
     }
 
     /**
-     * Returns the facts about the pages after the call. If the QEMU plugin cannot read the same structures in both
-     * kernels, only the facts that user space sees are returned.
+     * Returns the facts, such as flags, about the pages after the call. If the QEMU plugin cannot read the same
+     * structures in both kernels, only the facts that user space sees are returned.
      */
     private ComparablePages pageFacts(Outcome outcome) {
         ComparablePages facts = ComparablePages.of(outcome.program(), outcome.trace(), callNumber());

@@ -39,9 +39,10 @@ public final class Worker implements Stop {
      * Runs programs on the kernel under test. Each job wraps it in a new {@link Subject}, which counts that job's work.
      */
     private final Runner testedRunner;
-    /** The same for the base; null if the search has none. */
+    /** Runs programs on the base. Null if the search has no base. */
     private final @Nullable Runner baseRunner;
 
+    /** The cache of {@link #latency}. */
     private final Map<Integer, Integer> latencyByCpuCount = new HashMap<>();
     private JobResult result = JobResult.empty();
     private Subject tested;
@@ -67,7 +68,7 @@ public final class Worker implements Stop {
         result = JobResult.empty();
         try (Runner ours = testedRunner;
                 @Nullable Runner theirs = baseRunner) {
-            // The runner outlives the job, so forget what it has collected for the previous one.
+            // The runner outlives the job, so forget what it has collected for the previous job.
             ours.coverage().clear();
             ours.forReview().clear();
             ours.errorsBetweenPrograms().clear();
@@ -80,6 +81,7 @@ public final class Worker implements Stop {
                 job.run(this);
             }
             result.coverage().or(ours.coverage());
+            // Count the rules that did not fail the program, but that ask for a review by a person.
             ours.forReview().forEach(rule -> result.statistics().add(CounterGroup.REVIEW, rule, 1));
             ours.errorsBetweenPrograms().forEach(error -> count(CounterGroup.EXECUTOR_ERROR, error.toString(), 1));
             count(Counter.STEPS, SearchBudget.JOB_OVERHEAD + steps());
@@ -93,7 +95,10 @@ public final class Worker implements Stop {
         return result;
     }
 
-    /** Adds the branches of the base, with negative numbers to tell them from those of the patched kernel. */
+    /**
+     * Adds the branches of the base, and keeps them apart from the branches of the patched kernel: instruction n of the
+     * base gets the negative number ~n.
+     */
     private void addBaseBranches(Outcome outcome) {
         outcome.trace()
                 .branches()
@@ -119,7 +124,7 @@ public final class Worker implements Stop {
 
     /** Times a call on the kernel under test, and reports any failure. See {@link Subject#profile}. */
     public @Nullable Profile profile(Program path, Call call) {
-        return tested.profile(path, call, outcome -> report(List.of(), outcome, null));
+        return tested.profile(path, call, outcome -> report(/* earlier= */ List.of(), outcome, /* theirs= */ null));
     }
 
     /** The {@link Subject#latency} of the kernel under test, measured once for each number of CPUs. */
@@ -188,6 +193,7 @@ public final class Worker implements Stop {
         count(Counter.CHECKED_FOR_REGRESSIONS, 1);
         Failure regression = Regression.between(theirs, ours);
         if (regression != null) {
+            // cut() drops the calls after the failing call.
             Finding finding = new Finding(ours.program(), regression).cut();
             result.failures().add(new JobResult.Failed(finding));
         }

@@ -38,8 +38,8 @@ import java.util.function.UnaryOperator;
  * the series. Each command is a pipeline, whose stages pass along {@link SeriesResults}. {@link #check} has all stages:
  *
  * <ol>
- *   <li>{@link ModelStage} tests changed C files on the model. {@link OpenSeries} does this and the next stage
- *       beforehand.
+ *   <li>{@link ModelStage} tests changed C files on the model. The model is the Java model of Linux's memory
+ * management.
  *   <li>{@link BuiltSeries} builds both kernels.
  *   <li>{@link KernelPair} boots them, and {@link KernelSearch} searches for failures. After each search, {@link Blame}
  *       explains them while the guests are still booted.
@@ -49,7 +49,8 @@ import java.util.function.UnaryOperator;
  *   <li>{@link Attribution} bisects the series for each failure, after the verdict is printed.
  * </ol>
  *
- * <p>A tree without patches has no base, and gets only the build, the search and the report.
+ * <p>The first two stages have already run, in {@link OpenSeries}, when this class is created. A tree without patches
+ * has no base, and gets only the build, the search and the report.
  */
 final class LinuxRun {
     private static final String PASSED = "no new failure";
@@ -102,7 +103,8 @@ final class LinuxRun {
         }
         KernelPair pair = KernelPair.boot(session, readCoverage(), guests);
         return testOnce(pair, run -> {
-            // Forget the lines that the feature probes ran. Only the boot and the user's tests count as coverage.
+            // Forget the lines that ran while small test programs detected the kernel's features. Only the boot and the
+            // user's tests count as coverage.
             run.runner().coverage().and(run.runner().vm().bootTrace().coverage());
             tests.run(run, pair.forUserTests(run), /* share= */ 1);
             run.countBaseCoverage();
@@ -146,7 +148,8 @@ final class LinuxRun {
 
     /** A search cannot change the verdict if only comments have changed, or if none of the changed code is built. */
     private boolean isWorthSearching(PatchCoverage coverage) {
-        CoverageReport lines = coverage.lines(new BitSet());
+        BitSet nothingExecuted = new BitSet();
+        CoverageReport lines = coverage.lines(nothingExecuted);
         boolean unbuilt = lines.nothingBuilt()
                 && !lines.optimisedAway()
                 && coverage.changedCode().isEmpty();
@@ -200,7 +203,7 @@ final class LinuxRun {
         });
     }
 
-    /** The pipeline of a command that makes no further search. */
+    /** Runs a command once on the booted kernels, and reports. Unlike {@link #check}, it adds no further searches. */
     private KernelReport testOnce(KernelPair pair, Consumer<KernelRun> command) {
         CoverageStage coverageStage = new CoverageStage(pair);
 
@@ -224,6 +227,7 @@ final class LinuxRun {
         RunContext context = session.context();
         KernelReport decided = summary.report(
                 summary.addCoverage(results, coverage, session.request().gate(), context.stop()), context, passMessage);
+        // Prints the verdict, and then finds the patch that causes each failure.
         return session.attribution().answer(decided);
     }
 
@@ -233,7 +237,7 @@ final class LinuxRun {
     private KernelReport runWithoutSeries(Consumer<KernelRun> command, String passMessage) {
         writeLcov(CoverageReport.EMPTY);
         VmConfig vm = session.vm(kernels.patched());
-        session.run(vm, guests.runner(vm), null, command);
+        session.run(vm, guests.runner(vm), /* base= */ null, command);
         return summary.report(
                 summary.tests().stream().map(kernels::withLines).toList(), session.context(), passMessage);
     }
@@ -251,8 +255,9 @@ final class LinuxRun {
                         Set.of()));
     }
 
+    /** Tells the user's tests about the kernel that they run on, for a tree without patches. */
     private UserTests.Built forUserTests(KernelRun run) {
-        return new UserTests.Built(kernels, null, run.ranOnBase());
+        return new UserTests.Built(kernels, /* coverage= */ null, run.ranOnBase());
     }
 
     private void writeLcov(CoverageReport coverage) {

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The target of {@code --tree}: a kernel source tree and a patch series. The kernel is built with and without the
- * series, and the patched one is tested against the other, its base. This record holds the options. {@link OpenSeries}
- * does the builds, and {@link LinuxRun} the tests.
+ * series, and the patched kernel is tested against the unpatched kernel, which is called the base. This record holds
+ * the options. {@link OpenSeries} does the builds, and {@link LinuxRun} the tests.
  *
  * @param setup provides QEMU and the compilers
  * @param regressions the counterexamples that a check replays first
@@ -71,8 +71,8 @@ public record LinuxTarget(Request request, Setup setup, SearchSettings search, L
         }
 
         /**
-         * The same request for kernels with lockdep. Behaviour changes do not fail it, since the first search reports
-         * them.
+         * Returns this request, changed to build kernels with lockdep. A behaviour change is not a failure there, since
+         * the search without lockdep has reported it already.
          */
         private Request withLockdep() {
             return new Request(

@@ -18,8 +18,9 @@ import java.util.List;
  * Runs many test programs in one boot, so that lockdep can find lock inversions between them.
  *
  * <p>Lockdep reports an inversion only after it has seen both orders. The search restores a snapshot of the guest
- * before each program, which makes lockdep forget. So this class runs the probes of all features, which take many kinds
- * of locks, and then the programs that reach the patch, with no restore in between.
+ * before each program, which makes lockdep forget. So this class runs a sequence of programs with no restore in
+ * between. First come the feature probes: small programs that each try out one kernel feature, and together take many
+ * kinds of locks. Then come the programs that reach the patch.
  */
 final class LockOrder {
     /** How many of the calls that reach the patch are run at most. */
@@ -70,8 +71,8 @@ final class LockOrder {
     }
 
     /**
-     * Returns the feature probes, and a program for each hit. Such a program ends by swapping its pages out and reading
-     * them back, since that may be what reaches the patch.
+     * Returns the feature probes, and a program for each hit. A hit is a call that reaches the patch. Its program ends
+     * by swapping the pages out and reading them back, since the swapping may be what runs the changed code.
      */
     private List<Program> programs(List<State> hits) {
         List<Program> programs = new ArrayList<>(FeatureProbe.programs(run.features()));
@@ -86,8 +87,9 @@ final class LockOrder {
     }
 
     /**
-     * Returns the earlier programs that a failure needs. Usually a single one has taken the locks in the other order,
-     * so each is tried alone. If none suffices, all are returned, since shrinking the list would cost far more.
+     * Returns the earlier programs that a failure needs. Usually a single earlier program has taken the locks in the
+     * opposite order, so each earlier program is tried alone. If no single program suffices, the whole list is
+     * returned, since shrinking it would cost far more.
      */
     private List<Program> neededBefore(Program failing, List<Program> earlier) {
         for (Program program : earlier) {

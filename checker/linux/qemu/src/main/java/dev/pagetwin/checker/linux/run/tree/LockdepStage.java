@@ -26,9 +26,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The stage of a check that tests a series with lockdep, if the series changes locking (see {@link LockChange}).
  *
  * <p>Lockdep makes a kernel several times slower, so the first search runs without it. If that has found no failure,
- * this stage builds the patched kernel and its base (the kernel without the series) again with lockdep. On those it
- * runs the user's tests, {@link LockOrder}, and a short search that starts from the calls which are known to reach the
- * patch.
+ * this stage builds the patched kernel and its base (the kernel without the series) again with lockdep. On these two
+ * kernels it runs the user's tests, {@link LockOrder}, and a short search that starts from the calls which are known to
+ * reach the patch.
  */
 final class LockdepStage {
     /** The share of the remaining progress bar that the two builds take. */
@@ -75,20 +75,21 @@ final class LockdepStage {
             return earlier;
         }
         Budget budget = budgets.forKnownCode(Budgets.Purpose.LOCKDEP, /* searches= */ 1);
-        Session further = session.further(NAME, budget);
+        Session lockdepSession = session.further(NAME, budget);
         LinuxTarget target = session.kernels().target().withLockdep();
-        try (KernelBuilder builder = target.builder(further.context());
+        try (KernelBuilder builder = target.builder(lockdepSession.context());
                 Guests guests = new Guests()) {
-            BuiltSeries kernels = build(target, builder, further.context(), earlier);
+            BuiltSeries kernels = build(target, builder, lockdepSession.context(), earlier);
             if (kernels == null) {
                 return earlier;
             }
-            KernelPair pair = KernelPair.boot(further.withKernels(kernels), kernels.coverage(), guests);
+            KernelPair pair = KernelPair.boot(lockdepSession.withKernels(kernels), kernels.coverage(), guests);
             if (pair.base() == null) {
                 skip(earlier, "the base does not boot with it");
                 return earlier;
             }
             SeriesResults found = test(pair, tests, earlier, budget);
+            // "Undecided" means that no test has failed, and no stop is requested.
             if (session.isUndecided(found)) {
                 reportCoverage(pair.coverage().measure(found.ran()), coverageWithoutLockdep);
             } else {
@@ -124,26 +125,27 @@ final class LockdepStage {
         if (session.context().stop().requested()) {
             return SeriesResults.NONE;
         }
-        Session further =
+        Session lockdepSession =
                 session.further(NAME, budget).withKernels(pair.session().kernels());
         SeriesResults found = pair.testAgain(
-                further,
+                lockdepSession,
                 earlier,
                 (lockdepPair, run) -> tests.runThenSearch(
                         run, lockdepPair.forUserTests(run), () -> search(lockdepPair, run, earlier)));
-        session.summary().addFurther(further.summary(), NAME, List.of());
+        session.summary().addFurther(lockdepSession.summary(), NAME, List.of());
         return found.withTests(found.problems().stream()
                 .map(test -> test.withDetail("with --lockdep\n" + test.detail()))
                 .toList());
     }
 
     /**
-     * Checks the lock order, and searches unless that has failed. Also says what the base's own bugs have left
-     * unchecked.
+     * Checks the lock order, and searches unless that has failed. If the base warns or crashes in some programs too,
+     * the report says that their lock order was not checked.
      */
     private void search(KernelPair pair, KernelRun run, SeriesResults earlier) {
         new LockOrder(run).check(earlier.hits());
         if (run.regressions().isEmpty()) {
+            // The search builds no index. It starts from the earlier hits: the calls that have reached the patch.
             pair.search(run, null, SeriesResults.NONE, earlier.hits());
         }
         List<String> reportsOfBase = run.reported().stream()

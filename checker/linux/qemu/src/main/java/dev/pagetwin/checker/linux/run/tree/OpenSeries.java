@@ -69,7 +69,7 @@ final class OpenSeries implements OpenKernel {
             Series series = built == null ? readSeries() : built.series();
             describeSeries(series, summary);
             UserTests tests = userTests.compile(programBuilder(series.patched(), context), series.changes(), List.of());
-            return command.apply(start(series, List.of(), context, summary), tests);
+            return command.apply(start(series, /* modelFailures= */ List.of(), context, summary), tests);
         } catch (SetupException e) {
             throw asCommandError(e, context);
         } finally {
@@ -78,8 +78,8 @@ final class OpenSeries implements OpenKernel {
     }
 
     /**
-     * Runs {@code linux check}. Changed C files are first tested on the model, before anything is fetched or built. The
-     * selftests that the series changes are added to the user's tests.
+     * Runs {@code linux check}. Changed C files are first tested on the Java model of memory management, before
+     * anything is fetched or built. The selftests that the series changes are added to the user's tests.
      */
     RunResult check(UserTests userTests, RunContext givenContext) {
         RunContext context = OverallProgress.in(givenContext);
@@ -126,7 +126,7 @@ final class OpenSeries implements OpenKernel {
             if (failures.isEmpty()) {
                 throw e;
             }
-            // Neither Ctrl-C nor a limit of this host takes back what the model has found.
+            // The build was interrupted, or this host cannot do it. The failures on the model are reported anyway.
             String.valueOf(e.getMessage()).lines().forEach(line -> summary.line(Topic.KERNEL, "not built: " + line));
             return summary.report(modelFailures, context, "");
         }
@@ -140,7 +140,7 @@ final class OpenSeries implements OpenKernel {
                 + "; the kernel check goes on";
     }
 
-    /** Builds the kernels unless that is done, and returns the run on them. */
+    /** Returns a {@link LinuxRun} on the kernels. They are built first, unless an earlier command has built them. */
     private LinuxRun start(Series series, List<TestResult> modelFailures, RunContext context, KernelSummary summary) {
         BuiltSeries built = kernels;
         if (built == null) {

@@ -35,8 +35,10 @@ public final class ClusterEngine implements Engine {
     private final Deque<RemoteBatch.Reply> ready = new ArrayDeque<>();
 
     /**
-     * Workers in this process use {@code cache}; the others have their own. {@code maxParallelTasks} tasks run at a
-     * time.
+     * Shares the kernel files of a campaign with the cluster.
+     *
+     * @param maxParallelTasks how many batches run at a time
+     * @param cache the kernel cache for workers in this process. Remote workers have caches of their own.
      */
     public ClusterEngine(
             Cluster cluster, int maxParallelTasks, Campaign campaign, KernelCache cache, Mirror mirror, Stop stop) {
@@ -86,7 +88,8 @@ public final class ClusterEngine implements Engine {
         try {
             List<String[]> replies = cluster.run(batches);
             for (int i = 0; i < waiting.size(); i++) {
-                ready.add(Codec.decode(replies.get(i % tasks)[i / tasks], RemoteBatch.Reply.class));
+                String[] repliesOfTask = replies.get(i % tasks);
+                ready.add(Codec.decode(repliesOfTask[i / tasks], RemoteBatch.Reply.class));
             }
             waiting.clear();
         } catch (IOException e) {

@@ -52,7 +52,9 @@ final class Codec {
     /** Jobs of any strategies. */
     record Jobs(List<Job> jobs) {}
 
-    /** A job is the name of its record, and that record. */
+    /**
+     * Writes a job as a JSON object with one entry. The key is the job's class name, and the value holds its fields.
+     */
     private static final class JobAdapter implements JsonSerializer<Job>, JsonDeserializer<Job> {
         @Override
         public JsonElement serialize(Job job, Type type, JsonSerializationContext context) {
@@ -67,7 +69,7 @@ final class Codec {
             try {
                 return context.deserialize(
                         soleEntry.getValue(),
-                        Class.forName(soleEntry.getKey(), false, Job.class.getClassLoader())
+                        Class.forName(soleEntry.getKey(), /* initialize= */ false, Job.class.getClassLoader())
                                 .asSubclass(Job.class));
             } catch (ClassNotFoundException | ClassCastException e) {
                 throw new JsonParseException(e);
@@ -103,8 +105,8 @@ final class Codec {
     }
 
     /**
-     * Run-length encodes a set of bits, as the lengths of its gaps and its runs in turn. Bits 2, 3, 4 and 9 become
-     * {@code 2 3 4 1}. This suits coverage, which has few runs among millions of bits.
+     * Run-length encodes a set of bits, as the number of clear bits, the number of set bits that follow, and so on.
+     * Bits 2, 3, 4 and 9 become {@code 2 3 4 1}. This suits coverage, which has few runs among millions of bits.
      */
     private static String toRunLengths(BitSet bits) {
         StringJoiner lengths = new StringJoiner(" ");

@@ -26,7 +26,10 @@ public final class Journal implements Engine {
     /** A submitted job: the name of its result in the store, and that result if it is there already. */
     private record Pending(String name, @Nullable JobResult saved) {}
 
-    /** The properties of a transition that decide where the corpus keeps its code. */
+    /**
+     * The class of a transition (one tested call). The corpus tracks executed code separately for different classes, so
+     * code counts as known only within one class.
+     */
     private record Kind(boolean failed, boolean ranPatch, boolean enteredChangedFunction, boolean differs) {
         static Kind of(Transition transition) {
             return new Kind(
@@ -44,8 +47,8 @@ public final class Journal implements Engine {
     private final BitSet coverage = new BitSet();
     private final Map<Kind, BitSet> codeByKind = new HashMap<>();
     /**
-     * A digest of all jobs so far, under which the result of the latest is saved. The earlier jobs are part of the name
-     * because a saved result omits the kernel code that their results have.
+     * A digest of all jobs so far. The result of the latest job is saved under this name. A saved result omits the
+     * kernel code that earlier jobs have run, so it is valid only after the same earlier jobs.
      */
     private String digest = "";
 
@@ -73,7 +76,7 @@ public final class Journal implements Engine {
         JobResult saved = oldest.saved;
         JobResult result = saved == null ? engine.take() : saved;
         dropKnownCode(result);
-        // A stop may have cut the work short.
+        // After a stop or an error the result may be incomplete, so it is not saved.
         if (saved == null && !stop.requested() && result.errors().isEmpty()) {
             store.write(oldest.name, result);
         }
@@ -84,8 +87,8 @@ public final class Journal implements Engine {
     }
 
     /**
-     * Removes the kernel code that earlier results have. Code is most of a result, and the corpus needs only what is
-     * new.
+     * Removes from a result the coverage that earlier results have reported already. Coverage takes most of a result's
+     * space, and the corpus needs only the new part.
      */
     private void dropKnownCode(JobResult result) {
         result.coverage().andNot(coverage);
@@ -93,8 +96,8 @@ public final class Journal implements Engine {
         result.transitions().replaceAll(tested -> {
             Transition transition = tested.transition();
 
-            boolean isNew =
-                    tested.code().addTo(codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet()));
+            BitSet knownCode = codeByKind.computeIfAbsent(Kind.of(transition), absent -> new BitSet());
+            boolean isNew = tested.code().addTo(knownCode);
             return isNew ? tested : new JobResult.TestedTransition(transition, Code.NONE, tested.key());
         });
     }

@@ -38,14 +38,15 @@ import java.util.concurrent.ConcurrentLinkedDeque;
  * @param files the kernel images and initramfs, by their paths on the driver
  */
 record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> files) implements Serializable {
-    /** Identifies this process, so that a worker can tell whether it runs in the driver's. */
+    /** Identifies this process, so that a worker can tell whether it runs in the driver's process. */
     static final UUID PROCESS = UUID.randomUUID();
 
     private static final long serialVersionUID = 1L;
 
     /**
-     * The shipment that this process has installed, if any. Installing holds this map's lock, which also keeps two
-     * threads from using the kernel cache's file lock at once, where one could release the other's.
+     * The shipment that this process has installed, if any. A thread holds this map's lock while it installs. So only
+     * one thread at a time uses the kernel cache's file lock, and no thread can release that lock while another needs
+     * it.
      */
     private static final Map<UUID, Installed> INSTALLED = new HashMap<>();
 
@@ -115,8 +116,9 @@ record Shipment(UUID id, String encoded, HashMap<String, Cluster.Job<byte[]>> fi
         for (VmConfig vm : campaign.vms()) {
             pools.add(new VmPool(setup.adopt(vm, receive(vm.image(), copies), receive(vm.initramfs(), copies))));
         }
-        Kernels kernels =
-                new Kernels(campaign.kernel(), campaign.patch(), pools.get(0), pools.size() > 1 ? pools.get(1) : null);
+        VmPool tested = pools.get(0);
+        VmPool base = pools.size() > 1 ? pools.get(1) : null;
+        Kernels kernels = new Kernels(campaign.kernel(), campaign.patch(), tested, base);
         return new Installed(kernels, pools, copies, new ConcurrentLinkedDeque<>());
     }
 

@@ -29,8 +29,8 @@ import java.util.stream.IntStream;
  *
  * <p>An instance examines one program. Some settings are judged by the program's calls alone. For the others, the
  * program runs again, and the kernel's event counters are read after it. A setting is reported only if it was idle in
- * every sampled run of a <em>family</em>: the cases of a test that differ only in the values that the test's keyword
- * {@code any} has chosen for them.
+ * every sampled run of a <em>family</em>. A test expands into cases, one for each choice of its parameters. The keyword
+ * {@code any} marks parameters whose value should not matter. Cases that differ only in those parameters form a family.
  */
 public final class IdleSettings {
     /** The calls that show that a test means to swap. */
@@ -53,7 +53,8 @@ public final class IdleSettings {
     }
 
     /**
-     * Returns one sentence for each idle setting of a test. It names the cases, unless it holds for all.
+     * Returns one sentence for each idle setting of a test. The sentence names the affected cases, unless the setting
+     * was idle in all cases.
      *
      * @param column the results of the test on the kernel that {@code runner} runs
      * @throws Runner.Crash if the kernel crashes before any call
@@ -85,8 +86,8 @@ public final class IdleSettings {
     }
 
     /**
-     * Returns the warning about one setting. If the test names no swap device, the warning about swap gives only the
-     * reason.
+     * Returns the warning about one setting. If the test names no swap device, the user has not written a swap setting.
+     * The warning about swap then gives only the reason, without "swap=... had no effect".
      */
     private static String describe(Arg setting, String reason, Litmus.Case testCase, boolean namesSwap) {
         String value = setting.text(testCase.program().setup().get(setting));
@@ -95,8 +96,8 @@ public final class IdleSettings {
     }
 
     /**
-     * Returns the programs to examine for a case: the first run of each outcome, and the case without races and
-     * injected failures, since those may have cut the other runs short.
+     * Returns the programs to examine for a case: the first run that had each outcome. A race or an injected failure
+     * may have cut those runs short, so the case's program without races and injected failures is added.
      */
     private static Set<Program> sampleRuns(Litmus.Case testCase, Column column) {
         Set<Program> programs = new LinkedHashSet<>();

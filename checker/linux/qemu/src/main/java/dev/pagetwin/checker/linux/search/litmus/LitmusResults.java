@@ -51,8 +51,8 @@ public final class LitmusResults {
     }
 
     /**
-     * Adds runs of a case that have the same outcome. Returns whether they have passed and also shown a new outcome or
-     * run new code.
+     * Adds runs of a case that have the same outcome. Returns whether they showed a new outcome or ran new code. Runs
+     * that failed or ended early come with a count of 0, and never count as new.
      */
     boolean addRuns(Litmus.Case testCase, Variant variant, JobResult.Answered runs) {
         runs.code().addTo(ranByCalls);
@@ -107,8 +107,8 @@ public final class LitmusResults {
     }
 
     /**
-     * Lists the {@link #detours} that only one of two kernels has, where this is the result of the unpatched one. The
-     * tables of outcomes do not show such a difference.
+     * Lists the {@link #detours} that only one of two kernels has. Call it on the results of the base, the unpatched
+     * kernel. The tables of outcomes do not show such a difference.
      */
     public List<String> detoursAsBaseOf(LitmusResults patched) {
         List<String> lines = new ArrayList<>();

@@ -63,10 +63,10 @@ final class LitmusSource implements Source {
     private final List<SweptRace> races = new ArrayList<>();
     private final Set<String> notes = new LinkedHashSet<>();
 
-    /** Whether a preparation is running. Only one does at a time, since profiling needs a VM of its own. */
+    /** Whether a preparation is running. Only one preparation runs at a time, since profiling needs a VM of its own. */
     private boolean preparing;
 
-    /** {@code listener} gets each result after {@code results} has. */
+    /** The {@code listener} gets each result after it has been added to {@code results}. */
     LitmusSource(Capabilities kernel, LitmusResults results, Consumer<JobResult> listener, boolean checksLeaks) {
         this.kernel = kernel;
         this.results = results;
@@ -76,6 +76,7 @@ final class LitmusSource implements Source {
 
     /** Plans the single runs of a case, and the jobs that add its {@link #races}. */
     void addCase(Litmus.Case testCase) {
+        // The facts are the values that the test asks to see, such as a page flag or the cost of a call.
         boolean countsInstructions = testCase.facts().named().stream()
                 .anyMatch(fact -> CallMeasure.named(fact.name()) == CallMeasure.INSTRUCTIONS);
         if (kernel.countsSlabs() && countsInstructions) {
@@ -154,7 +155,7 @@ final class LitmusSource implements Source {
         listener.accept(result);
     }
 
-    /** Plans the case with each value of fail-nth, up to the first that injects nothing. */
+    /** Plans the case with fail-nth=1, 2, and so on. The last value is just too high to inject a failure. */
     private void learnInjections(Litmus.Case testCase, InjectionCount job, JobResult result) {
         preparing = false;
         // The coverage of this preparation must be kept. If results are saved in a Journal, each instruction is
@@ -191,7 +192,7 @@ final class LitmusSource implements Source {
             boolean showsSomethingNew = results.addRuns(testCase, job.variant(), runs);
             boolean isPassedSingleRun = job.delays().isEmpty() && runs.count() > 0;
             if (checksLeaks && (showsSomethingNew || isPassedSingleRun)) {
-                singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), List.of())));
+                singleRuns.addFirst(new CaseJob(testCase, new LeakCheck(List.of(runs.program()), /* transitions= */ List.of())));
             }
         }
     }
@@ -239,8 +240,8 @@ final class LitmusSource implements Source {
     }
 
     /**
-     * Returns the variants of the race that starts at index {@code first}: each of its calls is the preempted one in
-     * turn, on one CPU and on two.
+     * Returns the variants of the race that starts at index {@code first}: there is a variant for each racing call that
+     * can be preempted, and for one CPU and two.
      */
     private List<Variant> variants(Program program, int first) {
         // race=N on a call means that it races against the N calls that follow it.

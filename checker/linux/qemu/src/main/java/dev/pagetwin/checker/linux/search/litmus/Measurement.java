@@ -40,7 +40,11 @@ final class Measurement {
         this.trace = trace;
     }
 
-    /** Returns the value of a fact of a call, which is counted from 1, or {@link Answer#UNKNOWN}. */
+    /**
+     * Returns one measure of a call, or {@link Answer#UNKNOWN}.
+     *
+     * @param name the name of the counter, for the measures that read a counter
+     */
     String value(CallMeasure measure, String name, int call) {
         return switch (measure) {
             case FAULTS -> cost(call, Trace.Cost::faults);
@@ -76,6 +80,7 @@ final class Measurement {
         int copies = 0;
         for (int i = 0; i < before.size(); i++) {
             ObservedPage page = before.get(i);
+            // A negative order means that the kernel reports nothing about the page.
             if (page.hasSwapEntry() || page.order() < 0) {
                 return Answer.UNKNOWN;
             }
@@ -94,7 +99,7 @@ final class Measurement {
 
     private Trace run(Program reading) {
         Outcome outcome = worker.tested().runner().run(reading);
-        worker.report(List.of(), outcome, null);
+        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         return outcome.trace();
     }
 
@@ -115,6 +120,7 @@ final class Measurement {
         for (int i = 0; i < Memory.PROCESSES; i++) {
             Call observe = Call.of(CallType.OBSERVE).with(Arg.VIEW, view).with(Arg.MM, (caller + i) % Memory.PROCESSES);
             Program reading = program.first(call).then(List.of(observe));
+            // defined() drops the calls that the specification does not define, such as calls by a dead process.
             if (reading.equals(reading.defined())) {
                 return observe;
             }
@@ -122,6 +128,7 @@ final class Measurement {
         return null;
     }
 
+    /** Returns the counters that {@code observe} reads after the first {@code calls} calls of the program. */
     private Map<String, Long> readAfter(int calls, Call observe) {
         return readings.computeIfAbsent(
                 program.first(calls).then(List.of(observe)),

@@ -103,8 +103,9 @@ final class PageProbes {
     }
 
     /**
-     * Reads the flags of unmapped page frames, in two runs. The first loads from each page, which maps its frame and so
-     * reveals the PFN. The second does not load, and reads the flags of that PFN.
+     * Reads the flags of unmapped page frames, in two runs. The first run loads from each page, which maps its frame
+     * and so reveals the PFN. The load changes the flags, so the second run reads the flags of that PFN without
+     * loading.
      */
     private void readFrames(List<ObservedPage> pages) {
         // The flags of a hugetlb page do not tell whether it is in the file or in the pool.
@@ -145,7 +146,7 @@ final class PageProbes {
     }
 
     /**
-     * Whether the probe's load found its frame in a cache, and did not allocate it. The parameters are those of
+     * Whether the probe's load found its frame in a cache, and did not allocate it. The parameters are explained at
      * {@link #addFrame}.
      */
     private static boolean wasCached(ObservedPage page, PageState loaded, PageState frame) {
@@ -160,8 +161,8 @@ final class PageProbes {
     }
 
     /**
-     * Sets the facts about swap slots. A page that cannot have a slot gets "no" and 0. For a page with a slot the
-     * plugin is asked, if it can read this kernel's slots. Other pages stay unknown.
+     * Sets the facts about swap slots. A page that cannot have a slot gets no saved tags and a swap count of 0. For a
+     * page with a slot the plugin is asked, if it can read this kernel's slots. Other pages stay unknown.
      */
     private void readSlots(List<ObservedPage> pages) {
         List<ObservedPage> withSlot = new ArrayList<>();
@@ -176,7 +177,7 @@ final class PageProbes {
                 withSlot.add(page);
             }
         }
-        // The plugin reads nothing while a second CPU could change it.
+        // The plugin reads nothing while a second CPU could change the kernel's memory.
         if (withSlot.isEmpty() || program.setup().has(Arg.CPUS)) {
             return;
         }
@@ -279,20 +280,21 @@ final class PageProbes {
 
     /**
      * Runs the program again up to the {@code observe} call, and then the probes in its place. The probes are not the
-     * user's calls, so no failure but a crash is reported.
+     * user's calls, so only a crash is reported as a failure.
      */
     private Outcome run(Runner runner, List<Call> probes) {
         Program probing = program.first(observeNumber - 1).then(probes);
-        // This run starts as the test's own did, since a snapshot can change how a race ends.
+        // If the test's own run started from a snapshot, this run must too, since a snapshot can change how a race
+        // ends.
         boolean startedFromSnapshot = callsAtSnapshot != 0 && observeNumber > callsAtSnapshot;
         boolean isAtSnapshot = startedFromSnapshot
-                && runner.pauseAfter(null, program.first(callsAtSnapshot)).paused();
+                && runner.pauseAfter(/* earlier= */ null, program.first(callsAtSnapshot)).paused();
         if (!isAtSnapshot) {
             runner.reset(program.setup());
         }
         Outcome outcome = runner.resume(probing, /* unchecked= */ true);
         if (outcome.crashed()) {
-            worker.report(List.of(), outcome, null);
+            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         }
         return outcome;
     }

@@ -26,9 +26,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The job that runs one variant of a litmus case, and records the outcome of each run. With {@code delays}, it runs the
- * race once for each delay, from a snapshot taken before the race. Without, it runs the program once as it is.
+ * race once for each delay, from a snapshot taken before the race. If {@code delays} is empty, it runs the program once
+ * as it is.
  *
- * @param facts the facts that the test names, of which an outcome consists
+ * @param facts the values that the test asks to see, such as results of calls and page flags. An outcome, also called
+ * an answer, is a list of these values.
  */
 record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implements Job {
     /** A bug fails many neighbouring schedules, so a job ends after this many failures. */
@@ -42,18 +44,18 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
         BitSet executed = new BitSet();
         for (int i = 0; i < programs.size() && !worker.requested(); i++) {
             Outcome outcome = execute(worker, programs.get(i));
-            worker.report(List.of(), outcome, null);
+            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             countRun(worker, outcome.trace());
             Program answeringProgram = programs.get(i);
             if (outcome.failure() == null && outcome.abandoned() == null && needsSettledRun(answeringProgram)) {
                 answeringProgram =
                         new Program(answeringProgram.setup().with(Arg.SETTLED, true), answeringProgram.calls());
                 outcome = worker.runWhole(answeringProgram);
-                worker.report(List.of(), outcome, null);
+                worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             }
             addAnswer(worker, answeringProgram, outcome, executed);
             noteDetours(worker, answeringProgram, outcome.trace());
-            // Each stall costs seconds, and the user hears of none until the job ends.
+            // A stalled guest costs seconds, and the user is told only when the job ends. So end it at once.
             if (outcome.trace().end() == Trace.End.STALLED
                     || worker.result().failures().size() >= MAX_FAILURES) {
                 worker.count(CounterGroup.NO_OUTCOME, "were left out after a failure", programs.size() - i - 1);
@@ -64,8 +66,9 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
 
     /**
      * Whether the outcome must come from a second run, with {@link Arg#SETTLED}, which leaves no I/O or LRU batch
-     * pending after a call. The first run keeps those, since a bug may need them. Tests with a race, a kill or slow I/O
-     * are about timing, so they have only the first run. The decision must not depend on what a test shows or measures.
+     * pending after a call. The first run leaves that work pending, since a bug may depend on it. Tests with a race, a
+     * kill or slow I/O are about timing, so they have only the first run. The decision must not depend on what a test
+     * shows or measures.
      */
     private boolean needsSettledRun(Program program) {
         return variant.hasOutcome()
@@ -74,9 +77,11 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
 
     private Outcome execute(Worker worker, Program program) {
         if (!delays.isEmpty()) {
+            // The path is the calls before the race. The snapshot is taken after them.
             return worker.tested().run(variant.path(), program);
         }
         Outcome outcome = worker.runWhole(program);
+        // Check for a regression against the kernel without the patch.
         worker.compare(outcome);
         return outcome;
     }
@@ -93,11 +98,12 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                     CounterGroup.NO_OUTCOME,
                     outcome.failure() != null ? "failed" : "ended early: " + outcome.abandoned(),
                     1);
-            // The run counts for no outcome, but the code that it reached has run.
+            // The run has no outcome. An empty answer with a count of 0 still records the code that it ran.
             answers.add(new JobResult.Answered(program, new Answer(List.of()), 0, codeOfCalls(trace)));
             return;
         }
         Measurement measurement = new Measurement(worker, program, trace);
+        // The variant may have reordered or added calls. numbers() gives each call of the test its number there.
         Answer answer = facts.outcomeOf(
                 KernelAnswer.of(
                         program, trace, variant.numbers(), number -> factsOfPages(worker, program, trace, number)),
@@ -137,8 +143,8 @@ record Schedules(Variant variant, List<Integer> delays, NamedFacts facts) implem
                 .filter(fact -> variant.numbers().get(fact.call()) == number)
                 .map(Fact::name)
                 .collect(Collectors.toSet());
-        int savedAfter = delays.isEmpty() ? 0 : variant.preempted();
-        return new PageProbes(worker, program, savedAfter, number).read(trace, named);
+        int callsAtSnapshot = delays.isEmpty() ? 0 : variant.preempted();
+        return new PageProbes(worker, program, callsAtSnapshot, number).read(trace, named);
     }
 
     /** Returns the kernel code that ran from the preempted call on, or in all calls if none is preempted. */

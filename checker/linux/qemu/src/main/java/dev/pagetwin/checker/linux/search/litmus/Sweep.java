@@ -41,19 +41,19 @@ import java.util.stream.IntStream;
  * <em>schedule</em>. {@link #run} has three phases:
  *
  * <ol>
- *   <li>Run the cases without such a race, and <em>profile</em> each race: find where its call can be preempted.
+ *   <li>Run the cases that have no swept race, and <em>profile</em> each race: find where its call can be preempted.
  *   <li>Run each race with its <em>likely</em> delays, which hit accesses to shared kernel memory and unlocks.
  *   <li>Run each race with the other delays, or with a sample of them.
  * </ol>
  *
- * <p>To compare two kernels, {@link #lookFor} searches for the outcomes that only the other has shown, and
+ * <p>To compare two kernels, {@link #lookFor} searches for the outcomes that only the other kernel has shown, and
  * {@link #confirmAgainst} finds the differences that are only noise. The {@link Scheduler} runs all jobs, so the
  * outcomes do not depend on the {@link Engine}.
  */
 public final class Sweep implements Column {
     /**
-     * How far {@link #lookFor} searches, in instructions, on each side of the delay that gave the other kernel an
-     * outcome.
+     * How far {@link #lookFor} searches, in instructions, before and after the delay at which the other kernel showed
+     * the missing outcome.
      */
     private static final int SEARCH_RADIUS = 300;
 
@@ -62,7 +62,7 @@ public final class Sweep implements Column {
         /** Takes each result, to judge its failures. */
         void take(JobResult result);
 
-        /** Whether the user has ended the sweep, and not a failure. */
+        /** Whether the user has interrupted the sweep. False if the sweep has ended because of a failure. */
         default boolean interrupted() {
             return false;
         }
@@ -154,6 +154,7 @@ public final class Sweep implements Column {
 
     private void runCasesAndProfileRaces() {
         cases.forEach(source::addCase);
+        // A case runs once unless it has delay=* (a preempted call) or fail-nth=* (an injected call).
         boolean eachCaseRunsOnce = cases.stream()
                 .allMatch(
                         testCase -> testCase.preempted() == Program.NO_CALL && testCase.injected() == Program.NO_CALL);
@@ -186,7 +187,7 @@ public final class Sweep implements Column {
         }
     }
 
-    /** Runs the planned jobs and those that they lead to. Returns whether all have run. */
+    /** Runs the planned jobs, and the jobs that their results add. Returns whether all have run. */
     private boolean runJobs() {
         if (listener.requested()) {
             return false;
@@ -282,6 +283,7 @@ public final class Sweep implements Column {
             boolean comparable = testCase.comparable() && isComplete(testCase) && base.isComplete(testCase);
             if (comparable && !Set.copyOf(ours).equals(Set.copyOf(theirs))) {
                 listener.at("confirming differences", 0, 0);
+                // The difference is noise if it lies only in values that vary between runs on the same kernel.
                 if (new UnsteadyFacts(testCase, runner, base.runner).explain(ours, theirs, listener)) {
                     noisyCases.add(testCase);
                 }
@@ -305,7 +307,10 @@ public final class Sweep implements Column {
         return results.of(testCase);
     }
 
-    /** Returns the racing, failing and killed calls of the first run that had an outcome; empty if no run had it. */
+    /**
+     * Returns the racing, failing and killed calls of the first run with the given outcome; empty if there was no such
+     * run.
+     */
     @Override
     public String describeRun(Litmus.Case testCase, Answer outcome) {
         CaseRuns.Tally first = runsOf(testCase).tallies().get(outcome);
@@ -367,7 +372,7 @@ public final class Sweep implements Column {
         return lines;
     }
 
-    /** A statement for each fact that the test names and the kernel has not reported. */
+    /** Returns a statement for each fact (a value that the test asks to see) that the kernel has not reported. */
     public Set<String> unknownFacts() {
         Set<String> lines = new LinkedHashSet<>();
         for (Litmus.Case testCase : cases) {

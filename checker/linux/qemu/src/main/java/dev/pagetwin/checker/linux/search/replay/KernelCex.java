@@ -107,7 +107,9 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         return lines;
     }
 
-    /** The line that says what part a program has in a failure. There is none if the failure has only that program. */
+    /**
+     * The line that says what role a program plays in a failure. There is none if the failure has only that program.
+     */
     public static List<String> heading(Finding finding, int index) {
         if (finding.earlier().isEmpty()) {
             return List.of();
@@ -170,7 +172,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
     /**
      * Parses the lines of a counterexample.
      *
-     * @param position maps the number of a line to its number in the file, which differs in a mail
+     * @param position maps the number of a line to its number in the file, which differs if the counterexample is
+     * embedded in a mail
      * @throws BadInput if the lines are malformed
      */
     public static KernelCex parse(String name, List<String> lines, IntUnaryOperator position) {
@@ -182,7 +185,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             String replay = reader.field("replay");
             reader.field(SEPARATOR);
             List<Program> earlier = new ArrayList<>();
-            Program program = reader.program(null);
+            Program program = reader.program(/* before= */ null);
             while (!reader.isAtEndOfPart()) {
                 earlier.add(program);
                 program = reader.program(program);
@@ -199,8 +202,8 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
         private final List<String> lines;
 
         /**
-         * The number of lines read. That is the index of the next line, and the number, counted from 1, of the last
-         * one.
+         * The number of lines read. It serves both as the index of the next line, and as the line number in error
+         * messages.
          */
         private int line;
 
@@ -275,6 +278,7 @@ public record KernelCex(String kernel, int pageSize, String replay, Finding find
             int lineNumber = setupLine;
             Memory memory = Memory.initial(program.setup());
             for (Step step : program.steps()) {
+                // The specification computes the next state, or null if it does not define the calls.
                 memory = step.predict(memory);
                 if (memory == null) {
                     // Move the cursor back, so that the message names the line of this call.

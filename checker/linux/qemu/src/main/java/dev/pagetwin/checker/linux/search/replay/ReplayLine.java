@@ -12,7 +12,8 @@ import java.util.stream.IntStream;
 
 /**
  * Builds the command that replays a counterexample. People paste it into a shell, and a counterexample may come from
- * anyone. So only the options that select a kernel are kept, and a value that is not plain becomes a placeholder.
+ * anyone. So only the options that select a kernel are kept, and a value with unsafe characters is replaced by a
+ * placeholder such as {@code IMAGE}.
  */
 final class ReplayLine {
     private static final String COMMAND = "pagetwin linux replay";
@@ -70,7 +71,9 @@ final class ReplayLine {
         if (!command.contains("--kernel") && !command.contains("--tree")) {
             command.add("--kernel IMAGE");
         }
-        command.add(quoted(file.matches(".*\\.cex'?") ? file : "", "FILE.cex"));
+        // An empty word is never safe, so any other file name becomes the placeholder.
+        boolean isCexFile = file.matches(".*\\.cex'?");
+        command.add(quoted(isCexFile ? file : "", "FILE.cex"));
         return String.join(" ", command);
     }
 
@@ -81,7 +84,7 @@ final class ReplayLine {
         for (int i = 1; i < words.size(); i++) {
             String option = words.get(i - 1);
             String placeholder = PLACEHOLDERS.get(option);
-            // The path of a setting is in the guest.
+            // A value that begins with a slash is an absolute path. The path of --set is in the guest, so it stays.
             if (placeholder != null && !option.equals("--set") && words.get(i).matches("'?/.*")) {
                 words.set(i, placeholder);
             }

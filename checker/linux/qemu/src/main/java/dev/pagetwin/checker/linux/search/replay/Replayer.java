@@ -37,7 +37,8 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      * The result of a replay.
      *
      * @param message what was tested, or the reason for a SKIP
-     * @param failures every failure that showed, whichever the file records; none unless the replay has diverged
+     * @param failures every failure that showed, even if the file records a different failure. Empty unless {@code end}
+     * is DIVERGED.
      */
     public record Result(ReplayEnd end, String message, List<Finding> failures) {
         Result(ReplayEnd end, String message) {
@@ -46,8 +47,8 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
     }
 
     /**
-     * Replays an input. Other timings are tried only if its program runs some of the {@code wanted} code, or that is
-     * empty.
+     * Replays an input. A race or an injected failure is also tried with other values of delay and fail-nth. If {@code
+     * wanted} is not empty, that happens only for a program that runs some of the wanted code.
      *
      * @throws GuestException if QEMU fails
      * @throws Runner.Crash if a kernel does not boot
@@ -104,7 +105,10 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
         }
     }
 
-    /** A call that works only on the base, or null. Without a base, only the recorded regression can be recognised. */
+    /**
+     * Returns a regression, which is a call that works only on the base, or null if there is none. Without a base, only
+     * the recorded regression can be recognised.
+     */
     private @Nullable Finding regression(Finding recorded, Outcome outcome) {
         Runner unpatched = base;
         if (unpatched == null) {
@@ -121,6 +125,7 @@ public record Replayer(Runner runner, @Nullable Runner base, Capabilities kernel
      */
     private Result passed(KernelCex cex, Outcome outcome, String varied) {
         String abandoned = outcome.abandoned();
+        // The subject of a leak is the name of the counter that grew.
         if (!kernel.countsSlabs()
                 && LeakCounter.named(cex.finding().failure().subject(), cex.pageSize())
                         .filter(LeakCounter::slab)

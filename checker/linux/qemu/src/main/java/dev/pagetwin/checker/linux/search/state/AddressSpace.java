@@ -34,7 +34,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #place} turns a {@link Move}, whose pages are relative to the folio, into a call with real page numbers.
  *       {@link MovePlacer} does that work.
  *   <li>{@link #observation} and {@link #readBack} give the calls that end a test: they report the states of the pages,
- *       swap the pages out, and read them again. {@link ReadBackCalls} builds the latter.
+ *       swap the pages out, and read them again. {@link ReadBackCalls} builds the calls that swap out and read back.
  * </ol>
  *
  * <p>A <em>window</em> is one of the few address ranges, each of the folio's size, to which calls may move the folio;
@@ -106,6 +106,7 @@ public final class AddressSpace {
         Program added = new Program(memory.setup(), furtherCalls);
         boolean kernelSupportsCalls = kernel.lacks(added) == null;
         Memory after = kernelSupportsCalls ? memory : null;
+        // Apply each step in the specification. Null means that the specification does not define a step.
         for (Step step : added.steps()) {
             after = after == null ? null : step.predict(after);
         }
@@ -122,8 +123,8 @@ public final class AddressSpace {
     }
 
     /**
-     * Builds another program with the same windows, from a setup and its calls. Returns null as {@link #then(List)}
-     * does.
+     * Starts again from an empty address space with the same windows, and applies another setup and other calls.
+     * Returns null as {@link #then(List)} does.
      */
     public @Nullable AddressSpace replaying(Call setup, List<Call> others) {
         return new AddressSpace(kernel, mapping, List.of(), Memory.initial(setup)).then(others);
@@ -192,7 +193,7 @@ public final class AddressSpace {
 
     /**
      * Returns a digest by which the search recognises a state that it has reached before. The digest covers the VMAs,
-     * the observed pages, and those calls whose effect no observation shows.
+     * the observed pages, and the calls that have an effect which cannot be observed.
      */
     public String key(List<PageState> pages) {
         List<Vma> vmas = windows().stream()
@@ -211,8 +212,8 @@ public final class AddressSpace {
     }
 
     /**
-     * The calls that report the page states, those of the folio first. With {@code withCounters}, also VMAs and
-     * counters.
+     * The calls that report the page states, beginning with the folio. With {@code withCounters}, further calls report
+     * the VMAs and the counters.
      */
     public List<Call> observation(boolean withCounters) {
         CallType last = lastCall().type();
@@ -229,9 +230,9 @@ public final class AddressSpace {
     }
 
     /**
-     * Returns a call that drains the per-CPU LRU batches. move_pages() does that even for an unmapped page, so it is
-     * called on the hole before the last window. Observing the system's counters drains them too, but is only the
-     * fallback, since it is slower and can hide a leaked page.
+     * Returns a call that drains the per-CPU LRU batches. move_pages() drains them even if its page is unmapped, so it
+     * is called on an unmapped page between the windows. If move_pages() is not available, the call reads the system's
+     * counters instead. That drains the batches too, but is slower and can hide a leaked page.
      */
     Call drain() {
         int pageAfterSecondWindow = 2 * mapping.size();
@@ -253,7 +254,7 @@ public final class AddressSpace {
         return new ReadBackCalls(this, mapping.mmap()).build();
     }
 
-    /** The calls that reclaim some pages and wait for their I/O. hugetlb pages get none. */
+    /** The calls that reclaim some pages and wait for their I/O. Empty for hugetlb pages, which cannot be reclaimed. */
     List<Call> eviction(List<Range> ranges) {
         List<Call> evicting = new ArrayList<>();
         if (memory.hugetlb()) {
@@ -266,7 +267,7 @@ public final class AddressSpace {
         boolean mayStayInMemory = memory.setup().has(Arg.SLOW_IO) || hasCalled(CallType.KSM);
         if (mayStayInMemory && kernel.has(Feature.MEMCG)) {
             if (hasCalled(CallType.KSM)) {
-                // Clear the accessed bits, so that reclaim takes the pages for unused.
+                // Clear the accessed bits, so that reclaim regards the pages as unused.
                 evicting.add(byFirstProcess(CallType.INSPECT).with(Arg.WALK, "clear_refs"));
             }
             int pages = ranges.stream().mapToInt(Range::len).max().orElse(1);

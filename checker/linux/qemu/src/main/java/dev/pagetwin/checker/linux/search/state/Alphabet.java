@@ -25,15 +25,16 @@ import java.util.stream.Stream;
  * The {@link Move}s that a search may make in a state. They are generated from the {@link CallTable}, and filtered by
  * what the kernel supports and the state allows. {@link AddressSpace#then} may still refuse a few.
  *
- * <p>A <em>variant</em> of a call differs from the plain call in one flag or mode.
+ * <p>The <em>plain</em> call has the default for each argument. A <em>variant</em> differs from the plain call in one
+ * flag or mode. <em>The folio</em> is the range of pages under test.
  *
  * @param all each variant of each call, on the whole folio and on its parts, by each process
  * @param builders the few moves that put pages into other states, and so are worth following with further moves
  */
 public record Alphabet(List<Move> all, List<Move> builders) {
     /**
-     * If a call has at most this many variants, each is made on each part of the folio. Otherwise only the plain call
-     * is.
+     * If a call has at most this many variants, each variant is made on each part of the folio. With more variants,
+     * only the plain call is made on each part, and the others use the first part.
      */
     private static final int FEW_VARIANTS = 4;
 
@@ -66,8 +67,9 @@ public record Alphabet(List<Move> all, List<Move> builders) {
             boolean pinned) {
 
         /**
-         * Whether a move belongs to the alphabet. Its call must be one that a random program could draw here, and the
-         * kernel must support it. A call on the file or the whole system is left to the first process.
+         * Whether a move belongs to the alphabet. Its call must have a weight above 0 in the call table (sleep and read
+         * always count), and the kernel must support it. A call on the file or the whole system has the same effect
+         * from any process, so only the first process makes it.
          */
         boolean allows(Move move) {
             CallType type = move.type();
@@ -81,7 +83,11 @@ public record Alphabet(List<Move> all, List<Move> builders) {
                 return false;
             }
             Call call = move.call().with(Arg.SWAP, kernel.anySwapDevice());
-            return isPrepared(row) && kernel.lacks(Call.of(CallType.SETUP), call) == null;
+            return isPrepared(row) && kernelSupports(call);
+        }
+
+        private boolean kernelSupports(Call call) {
+            return kernel.lacks(Call.of(CallType.SETUP), call) == null;
         }
 
         /** Whether earlier calls have made what a call works on: a pin, a second process or a userfaultfd range. */
@@ -169,7 +175,9 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         return moves.stream();
     }
 
-    /** Returns the parts of the folio that a type of call can act on. The first is the one that all variants use. */
+    /**
+     * Returns the parts of the folio that a type of call can act on. Every variant is made on the first of these parts.
+     */
     private static List<Part> parts(CallType type) {
         if (!type.takes(Arg.VA) && !type.takes(Arg.OFF)) {
             return List.of(Part.WHOLE);
@@ -187,7 +195,7 @@ public record Alphabet(List<Move> all, List<Move> builders) {
         return type.takes(Arg.TO) ? List.of(Destination.BESIDE, Destination.WITHIN) : List.of(Destination.BESIDE);
     }
 
-    /** The plain call, and those that differ from it in one choice. */
+    /** Returns the plain call, followed by its variants. */
     private static List<Call> variants(CallType type) {
         Call plain = Call.of(type);
         Set<Call> variants = new LinkedHashSet<>(List.of(plain));

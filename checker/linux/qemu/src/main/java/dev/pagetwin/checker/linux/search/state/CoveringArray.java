@@ -20,7 +20,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>combination</em> of values occurs. A combination is a pair of values of any two dimensions, or a triple of values
  * of dimensions that describe the page itself.
  *
- * <p>The algorithm is greedy:
+ * <p>The <em>plainest</em> state with some values uses defaults for the other dimensions wherever that is valid. The
+ * algorithm is greedy:
  *
  * <ol>
  *   <li>Take a random combination that no state covers yet.
@@ -30,8 +31,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>Two kinds of state are weak tests. In an <em>unchecked</em> state the specification does not judge reads. In a
- * <em>halved</em> state only half of the pages have one of the values. Such a state covers only the combinations that
- * contain a value that makes it weak.
+ * <em>halved</em> state only half of the pages have one of the values. So a weak state gets credit for a combination
+ * only if the combination includes a value that causes the weakness. All other combinations must still occur in a state
+ * that is not weak.
  */
 final class CoveringArray {
     private static final int VALUE_COUNT = Dimension.VALUES.size();
@@ -64,6 +66,7 @@ final class CoveringArray {
 
     /** Returns the states, with the plainest first. Combinations that no valid state has are skipped. */
     List<StartState> build() {
+        // At first, every combination is uncovered.
         Dimension.VALUES.forEach(value -> forEachCombination(value, Dimension.VALUES, uncovered::set));
         List<StartState> states = new ArrayList<>();
         for (int combination : dice.shuffled(uncovered.stream().boxed().toList())) {
@@ -79,8 +82,8 @@ final class CoveringArray {
             ordered.add(plainest);
         }
 
-        // A budget seldom reaches the last states. Halved ones can wait, since the search also gets to them by varying
-        // others.
+        // A search seldom has the budget to reach the end of the list. Halved states go there, since the search also
+        // finds them by varying other states.
         List<StartState> shuffled = dice.shuffled(states);
         shuffled.sort(Comparator.comparing(state -> state.halvedValue() != null));
         ordered.addAll(shuffled);
@@ -101,7 +104,7 @@ final class CoveringArray {
         // A weak state covers only the combinations with a value that makes it weak; see the class comment.
         IntPredicate isNewlyCovered = combination -> uncovered.get(combination)
                 && (!unchecked || decode(combination).stream().anyMatch(Value::unchecked))
-                && (!halved || decode(combination).stream().anyMatch(CoveringArray::halves));
+                && (!halved || decode(combination).stream().anyMatch(CoveringArray::makesHalvesDiffer));
         for (Dimension dimension : dice.shuffled(Dimension.ALL)) {
             if (Collections.disjoint(chosen, dimension.values())) {
                 addBestValue(dimension, chosen, isNewlyCovered);
@@ -119,7 +122,8 @@ final class CoveringArray {
 
     /**
      * Adds to {@code chosen} the valid value of a dimension that covers the most new combinations. Values that weaken
-     * the state come last. Ties mostly go to the default, since unusual values mask each other's bugs.
+     * the state come last. Among equally good values the default is usually taken, since unusual values mask each
+     * other's bugs.
      */
     private void addBestValue(Dimension dimension, List<Value> chosen, IntPredicate isNewlyCovered) {
         // The default value is the first, so it wins a tie unless the values are shuffled.
@@ -136,7 +140,7 @@ final class CoveringArray {
             });
         }
         candidates.sort(Comparator.comparing(Value::unchecked)
-                .thenComparing(CoveringArray::halves)
+                .thenComparing(CoveringArray::makesHalvesDiffer)
                 .thenComparingInt(value -> -gains[value.id()]));
         for (Value value : candidates) {
             chosen.add(value);
@@ -147,7 +151,10 @@ final class CoveringArray {
         }
     }
 
-    /** Passes on the number of each pair and triple that a value forms with others. */
+    /**
+     * Calls {@code action} with the encoded number of each pair and triple that {@code value} forms with {@code
+     * others}.
+     */
     private static void forEachCombination(Value value, List<Value> others, IntConsumer action) {
         for (Value second : others) {
             if (second.dimension() == value.dimension()) {
@@ -166,7 +173,7 @@ final class CoveringArray {
         }
     }
 
-    private static boolean halves(Value value) {
+    private static boolean makesHalvesDiffer(Value value) {
         return HALVING_VALUES.contains(value);
     }
 

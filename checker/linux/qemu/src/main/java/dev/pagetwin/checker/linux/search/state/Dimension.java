@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param values the default first
  */
 public record Dimension(String name, boolean ofPage, boolean rare, List<Value> values) {
-    /** All dimensions, in the order in which their steps are made. */
+    /** All dimensions, in the order in which a program sets up their values. */
     public static final List<Dimension> ALL = DimensionParser.parse(Resource.text(Dimension.class, "dimensions.txt"));
 
     /** The values of all dimensions, indexed by {@link Value#id}. */
@@ -33,8 +33,8 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
      * @param dimension an index in {@link #ALL}
      * @param settings arguments of setup and mmap, such as {@code order=CONT}
      * @param needs conditions on other dimensions, such as {@code place!=swap}
-     * @param steps what builds the value after the mmap
-     * @param shows what the kernel should then report
+     * @param steps the calls that set up the value, after the mmap
+     * @param shows what the kernel should then report about the pages
      */
     public record Value(
             int id,
@@ -68,7 +68,10 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
         }
     }
 
-    /** A need, step or claim that applies only in states in which all conditions of the guard hold. */
+    /**
+     * An item of a value's {@code needs}, {@code steps} or {@code shows}, with a guard. The item applies only to states
+     * that satisfy all conditions of the guard.
+     */
     public record Guarded<T>(List<String> guard, T item) {}
 
     /**
@@ -80,6 +83,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
     record Condition(int dimension, long mask) {
         private static final Map<String, Condition> PARSED = new ConcurrentHashMap<>();
 
+        /** The condition that the value's dimension has exactly this value. */
         static Condition is(Value value) {
             return new Condition(value.dimension, 1L << position(value));
         }
@@ -89,6 +93,7 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
             return PARSED.computeIfAbsent(text, unused -> {
                 // The first word is the dimension's name, and the others are values.
                 String[] words = text.split("!?=|,");
+                // Each value has a bit of its own, so the sum is the union of the bits.
                 long mask = Stream.of(words)
                         .skip(1)
                         .mapToLong(name -> is(value(words[0] + "=" + name)).mask)
@@ -102,7 +107,8 @@ public record Dimension(String name, boolean ofPage, boolean rare, List<Value> v
         }
 
         boolean holdsIn(List<Value> values) {
-            return (mask >> position(values.get(dimension)) & 1) != 0;
+            long bitOfValue = 1L << position(values.get(dimension));
+            return (mask & bitOfValue) != 0;
         }
 
         /** Returns the index of a value within its dimension. */
