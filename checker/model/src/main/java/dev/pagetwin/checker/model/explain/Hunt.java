@@ -47,7 +47,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Shrink the machine, and then the steps, while the failure keeps its {@link FailureIdentity}.
- *   <li>Rule out that the reference implementation fails the same steps, which would be no bug of the design.
+ *   <li>Run the same steps on the reference implementation. If that fails too, the bug is not in the design.
  *   <li>Search for further steps after which user space sees an effect; see {@link HarmSearch}.
  *   <li>Draft a description; see {@link DescriptionDraft}.
  * </ol>
@@ -57,8 +57,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link #bug} searches for a seeded (deliberately planted) bug itself;
  *   <li>{@link #design} and {@link #searchingAgainIfLong} take a failure of the random search;
- *   <li>{@link #chain} and {@link #chainOfOwnOps} take one of a jqwik test, whose steps are an action chain;
- *   <li>{@link #shortest} takes one of the exhaustive search;
+ *   <li>{@link #chain} and {@link #chainOfOwnOps} take a failure of a jqwik test (jqwik calls its steps an action
+ *       chain);
+ *   <li>{@link #shortest} takes a failure of the exhaustive search;
  *   <li>{@link #byHand} takes steps that the user has chosen;
  *   <li>{@link #shrunk} takes an existing counterexample.
  * </ul>
@@ -112,7 +113,7 @@ public final class Hunt {
         RandomSearch.Found found = search.run(seed, limit.or(stop), progress, run -> bug.shownBy(run.divergence()));
         long steps = search.coverage().steps();
         if (found == null) {
-            return new Detected(bug, steps, null, List.of());
+            return new Detected(bug, steps, /* counterexample= */ null, /* found= */ List.of());
         }
         FailureIdentity identity = new FailureIdentity(found.divergence().failure(), bug.mustBreak());
         MinimisedRun minimised = minimise(preset.bounds(), bug.design(), compare, found.ops(), identity, stop);
@@ -146,8 +147,8 @@ public final class Hunt {
         Run run;
         Minimal minimal;
         if (compare == Compare.PROGRESS) {
-            // The search reports a state that cannot make progress. That may be true of an earlier state too, so a
-            // shorter run may exist.
+            // The search reports a state that cannot make progress. An earlier state may already be stuck, so a shorter
+            // failing run may exist.
             Run stalled = Run.of(preset.bounds(), design, compare, ops);
             FailureIdentity identity = FailureIdentity.of(requireFailure(stalled.divergence(), design));
             MinimisedRun shrunk = minimiseWithin(preset, design, compare, stalled.ops(), identity, Integer.MAX_VALUE);
@@ -155,7 +156,7 @@ public final class Hunt {
             minimal = lengthClaim(shrunk, ops.size());
         } else {
             run = plain(preset, design, compare, ops, mustBreak);
-            minimal = new Minimal(ops.size(), null, Minimal.Claim.SHORTEST);
+            minimal = new Minimal(ops.size(), /* from= */ null, Minimal.Claim.SHORTEST);
         }
         Counterexample draft = Counterexample.found(
                 UNNAMED,
@@ -181,9 +182,10 @@ public final class Hunt {
         boolean tookAllSteps = found.ops().size() == ops.size();
         Divergence divergence = requireFailure(tookAllSteps ? found.divergence() : null, design);
         FailureIdentity identity = FailureIdentity.of(divergence).breaking(mustBreak);
-        MinimisedRun plain = minimiseWithin(preset, design, compare, ops, identity, ops.size());
-        // The search has ruled out every shorter run with the wanted failure, so only one of this length is used.
-        return plain.ops().size() == ops.size() ? plain.run() : found;
+        MinimisedRun simplified = minimiseWithin(preset, design, compare, ops, identity, ops.size());
+        // The exhaustive search has shown that no shorter run has the wanted failure. So a simplified run of another
+        // length is discarded.
+        return simplified.ops().size() == ops.size() ? simplified.run() : found;
     }
 
     // ---- failures of random tests
@@ -199,7 +201,7 @@ public final class Hunt {
 
     /**
      * Like {@link #design}, for a failure in a run of this schedule. If the shrunk run is long, searches for a shorter
-     * failure with the same identity, and returns the one that shrinks further.
+     * failure with the same identity, shrinks that failure too, and returns the shorter of the two counterexamples.
      *
      * @param wanted selects the failures that may be reported
      * @throws ReferenceBug if the reference implementation fails the same steps
@@ -227,7 +229,7 @@ public final class Hunt {
     }
 
     /**
-     * Like {@link #design}, for a failure of a jqwik test, whose seed this search has.
+     * Like {@link #design}, for a failure of a jqwik test. This object must have been created with the test's seed.
      *
      * @param allowed the operations that the run may use up to its divergence
      * @throws ReferenceBug if the reference implementation fails the same steps
@@ -237,8 +239,8 @@ public final class Hunt {
     }
 
     /**
-     * Shrinks a failure of the user's own test. With operations that the test does not use, shrinking could end at
-     * another bug.
+     * Shrinks a failure of the user's own test, using only the kinds of operation in the failing run. With other
+     * operations, shrinking could end at a different bug.
      *
      * @throws ReferenceBug if the reference implementation fails the same steps
      */
@@ -260,7 +262,8 @@ public final class Hunt {
                         UNNAMED, DesignField.of(design), preset, compare, minimised, "random search")
                 .withMinimal(lengthClaim(minimised, found.ops().size()))
                 .namedBySteps();
-        // Random steps would not come near the failure in a large machine, and each try replays the whole run.
+        // The harm search takes random steps. It is skipped for a large machine, where those steps would rarely touch
+        // the failing page, and for a long run, because each attempt replays the whole run.
         boolean searchesHarm = !ModelSize.isLarge(bounds) && draft.steps().size() <= SizeShrinker.LONG_RUN;
         return withHarmAndDescription(draft, design, preset, searchesHarm ? MIN_STEPS_FOR_HARM : 0);
     }
@@ -303,7 +306,7 @@ public final class Hunt {
      */
     public static Counterexample byHand(Design design, Compare compare, @Nullable String bug, Bounds bounds, Run run) {
         ReferenceBug.ruleOut(bounds, design, run.ops());
-        Minimal minimal = new Minimal(run.ops().size(), null, Minimal.Claim.BY_HAND);
+        Minimal minimal = new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.BY_HAND);
         Counterexample draft = Counterexample.found(
                 UNNAMED, DesignField.of(design), "by-hand", bounds, compare, run, minimal, "pagetwin show --serve");
         End end = End.of(draft, design);
@@ -331,8 +334,8 @@ public final class Hunt {
     }
 
     /**
-     * Recomputes the user-visible effect of a counterexample whose steps have changed. The further steps of the version
-     * {@code before} are tried first.
+     * Recomputes the user-visible effect of a counterexample whose steps have changed. First tries the steps that led
+     * to the effect in {@code before}, the counterexample as it was before the change.
      */
     public static Counterexample withRecomputedHarm(
             Counterexample changed, Counterexample before, Design design, Stop stop) {
@@ -386,10 +389,10 @@ public final class Hunt {
         }
     }
 
-    /** Shrinks with the preset's operations alone: the kernel that it stands for may lack the others. */
+    /** Shrinks using only the preset's operations, because the kernel that the preset models may lack the others. */
     private static MinimisedRun minimiseWithin(
             Preset preset, Design design, Compare compare, List<Op> ops, FailureIdentity identity, int maxSteps) {
-        // The alphabet lists the preset's steps. A step's letter is the entry there that represents it.
+        // alphabet() lists the steps that the preset allows. letterOf() converts a step to the form used in that list.
         Set<Op> enabled = new HashSet<>();
         preset.alphabet().forEach(enabled::addAll);
         Bounds bounds = preset.bounds();
@@ -424,12 +427,12 @@ public final class Hunt {
         return harm.withDescription(DescriptionDraft.of(harm.steps(), harm.end()), "");
     }
 
-    /** What the file says about its length: how far shrinking got, and {@code from} how many steps. */
+    /** Records whether shrinking finished or ran out of budget. {@code from} is the length before shrinking. */
     private static Minimal lengthClaim(MinimisedRun minimised, int from) {
         Minimal.Claim claim = minimised.exhausted() ? Minimal.Claim.UNFINISHED : Minimal.Claim.ONE_MINIMAL;
         int steps = minimised.ops().size();
-        // The shrinker may replace a rare call by munmap or exit, which can take more steps. Then no former length is
-        // claimed.
+        // A run can grow, because the shrinker may replace a rare call by several steps of munmap or exit. In that case
+        // the original length is left out.
         return new Minimal(steps, from < steps ? null : from, claim);
     }
 

@@ -49,7 +49,8 @@ final class ActionTable {
         finishes = new boolean[bindings.length];
         kindEnds = new int[bindings.length];
         for (int i = bindings.length - 1; i >= 0; i--) {
-            kindEnds[i] = i + 1 < bindings.length && kinds[i + 1] == kinds[i] ? kindEnds[i + 1] : i + 1;
+            boolean nextHasSameKind = i + 1 < bindings.length && kinds[i + 1] == kinds[i];
+            kindEnds[i] = nextHasSameKind ? kindEnds[i + 1] : i + 1;
             finishes[i] = Finishing.isStep(ops[i]);
             onlyObserves[i] = Ops.KINDS.get(kinds[i]).actor() == Actor.OBSERVATION;
         }
@@ -89,12 +90,12 @@ final class ActionTable {
         return onlyObserves[action];
     }
 
-    /** Whether the operation is one of {@link Finishing#steps}. */
+    /** Whether the operation helps to finish work in progress; see {@link Finishing#steps}. */
     boolean finishes(int action) {
         return finishes[action];
     }
 
-    /** Whether {@link Teardown} uses the operation to free an idle machine's resources. */
+    /** Whether {@link Teardown} uses the operation to free all memory once no work is in progress. */
     boolean tearsDown(int action) {
         return Teardown.uses(ops[action]);
     }

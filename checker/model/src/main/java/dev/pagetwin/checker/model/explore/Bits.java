@@ -47,8 +47,9 @@ class Bits {
         tail |= value << start;
         words[start >> WORD_SHIFT] = tail;
         length = start + width;
-        if ((start & BIT_IN_WORD) + width >= WORD) {
-            beginWord(value, start & BIT_IN_WORD);
+        int usedInWord = start & BIT_IN_WORD;
+        if (usedInWord + width >= WORD) {
+            beginWord(value, usedInWord);
         }
     }
 
@@ -63,7 +64,8 @@ class Bits {
 
     /** Appends a value of {@code width} bits, and fails if it does not fit: two states could then look equal. */
     final void putChecked(int value, int width) {
-        if (value >>> width != 0) {
+        boolean hasHigherBits = value >>> width != 0;
+        if (hasHigherBits) {
             throw new IllegalStateException("a value exceeds its encoding");
         }
         put(value, width);
@@ -101,11 +103,12 @@ class Bits {
         int word = from >> WORD_SHIFT;
         int shift = from & BIT_IN_WORD;
         long value = words[word] >>> shift;
+        // A value that crosses a word boundary has its high bits in the next word.
         if (shift + width > WORD && word + 1 < words.length) {
             value |= words[word + 1] << (WORD - shift);
         }
-        long mask = -1L >>> (WORD - width);
-        return value & mask;
+        long lowBitsMask = -1L >>> (WORD - width);
+        return value & lowBitsMask;
     }
 
     /** The length in bits. */

@@ -14,12 +14,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * it.
  *
  * <ol>
- *   <li>Address spaces are sorted by a hash of their contents, with all ids taken as 0. On a tie, all orders are tried,
- *       and the smallest encoding wins.
+ *   <li>Address spaces are sorted by a hash of their contents, with all ids taken as 0. If hashes are equal, all orders
+ *       are tried, and the smallest encoding wins.
  *   <li>Frames and slots are numbered in the order in which PTEs, calls in progress and the page cache first refer to
  *       them.
- *   <li>Next come the frames and slots that are linked to those through the swap cache or a migration.
- *   <li>The rest are numbered by a hash of their contents. On a tie their contents are equal, so either order gives the
+ *   <li>Next come the frames and slots that are linked to an already numbered frame or slot through the swap cache or a
+ *       migration.
+ *   <li>The rest are numbered by a hash of their contents. Equal hashes mean equal contents, so either order gives the
  *       same encoding.
  * </ol>
  *
@@ -28,9 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * because ranges are walked in order.
  *
  * <p>The state is not decoded. Its encoding has one <em>section</em> for each address space, frame and slot, and one
- * for the shmem file. {@link AnnotatedBits} copies a section, and replaces the ids in it. It also lists all ids of the
- * encoding: those of section {@code s} have the indexes from {@code state.first(s)} to just before
- * {@code state.first(s + 1)}.
+ * for the shmem file. {@link AnnotatedBits} copies a section, and replaces the ids in it. It also keeps a list of all
+ * ids in the encoding. The ids of section {@code s} start at index {@code state.first(s)} of that list, and end just
+ * before index {@code state.first(s + 1)}.
  *
  * <p>An <em>order</em> is an array that gives the old id for each new one. For example, {@code {1, 0}} swaps two
  * address spaces.
@@ -89,7 +90,10 @@ final class Canonicalizer {
     /** The encoding of the state to be renumbered. */
     private final AnnotatedBits state;
 
-    /** What only the implementation holds in that state; null in a search of the specification alone. */
+    /**
+     * Data that the implementation has and the specification lacks, such as the tags in free frames; null in a search
+     * of the specification alone.
+     */
     private @Nullable HiddenState hiddenState;
 
     /** The {@link IdKinds} whose original numbers are appended to the encoding; see {@link #codeKeeping}. */
@@ -106,8 +110,9 @@ final class Canonicalizer {
         this.bounds = bounds;
         this.state = state;
         this.mmOrders = Permutations.all(bounds.mms()).toArray(int[][]::new);
-        this.triesAllPermutations =
-                bounds.order() > 0 || bounds.devices() > 1 || !bounds.regions().isEmpty();
+        boolean hasLargeFolios = bounds.order() > 0;
+        boolean hasTagStorageRegions = !bounds.regions().isEmpty();
+        this.triesAllPermutations = hasLargeFolios || bounds.devices() > 1 || hasTagStorageRegions;
         this.frameOrders = triesAllPermutations ? FolioPermutations.frames(bounds) : List.of();
         this.slotOrders = triesAllPermutations ? FolioPermutations.slots(bounds) : List.of();
         // The rows are indexed by IdKinds. The row for address spaces is set for each order that is tried.
@@ -158,7 +163,10 @@ final class Canonicalizer {
         return code(hidden);
     }
 
-    /** Finds each folio's swap slot and migration partner: the slot and the other frame that its section names. */
+    /**
+     * Finds each frame's swap slot and migration partner. A slot id in the frame's section is its swap slot, and a
+     * frame id there is its partner.
+     */
     private void findSlotsAndPartners() {
         Arrays.fill(slotOf, NONE);
         Arrays.fill(migrationPartnerOf, NONE);
@@ -218,6 +226,7 @@ final class Canonicalizer {
         if (hiddenState != null) {
             putHiddenState(hiddenState);
         }
+        // Append the original numbers of the ids that the design stores; see codeKeeping().
         for (int kind = keptKinds.nextSetBit(0); kind >= 0; kind = keptKinds.nextSetBit(kind + 1)) {
             for (int id : oldIds[kind]) {
                 candidate.put(id, Short.SIZE);
@@ -309,7 +318,8 @@ final class Canonicalizer {
 
     /** Numbers the frames and slots reachable from those already numbered. */
     private void numberLinkedIds() {
-        // A breadth-first search. The new numbers serve as its two queues, and these counters as their heads.
+        // A breadth-first search with two queues, oldIds[PAGE] and oldIds[SLOT]. assignNumber() appends to a queue, and
+        // these counters are the read positions.
         int visitedFrames = 0;
         int visitedSlots = 0;
         while (visitedFrames < nextNewId[IdKinds.PAGE] || visitedSlots < nextNewId[IdKinds.SLOT]) {

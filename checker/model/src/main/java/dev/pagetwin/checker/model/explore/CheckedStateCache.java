@@ -4,8 +4,11 @@ import dev.pagetwin.checker.model.explore.engine.Fingerprint;
 
 /**
  * A cache of the states that have already been compared with the specification, each with its canonical key. Most steps
- * reach a cached state, and so skip both the comparison and the symmetry reduction. The engine's set of visited keys
- * cannot do this: a key determines the implementation's state only after that has been compared.
+ * reach a cached state, and so skip both the comparison and the symmetry reduction. The key is the hash of the state
+ * after symmetry reduction.
+ *
+ * <p>The engine's set of visited keys cannot replace this cache. A key is computed mostly from the specification's
+ * state, so an implementation that has gone wrong could have the key of a visited state.
  *
  * <p>An entry has four words: the 128-bit {@link Fingerprint} of the full state, including the implementation's, and
  * the 128-bit key. The table is two-way set-associative: a state may be in either of two adjacent entries.
@@ -51,12 +54,14 @@ final class CheckedStateCache {
         }
 
         private synchronized void grow(long[] from) {
+            // Do nothing if another worker has already grown the table, or if it has its maximum size.
             if (from != entries || from.length / ENTRY_WORDS == maxEntries) {
                 return;
             }
             long[] grown = new long[2 * from.length];
             for (int i = 0; i < from.length; i += ENTRY_WORDS) {
-                System.arraycopy(from, i, grown, evict(grown, offsetOf(grown, from[i + STATE_LO])), ENTRY_WORDS);
+                int offset = evict(grown, offsetOf(grown, from[i + STATE_LO]));
+                System.arraycopy(from, i, grown, offset, ENTRY_WORDS);
             }
             entries = grown;
         }
@@ -85,7 +90,8 @@ final class CheckedStateCache {
 
     /** Makes room at an offset: its entry moves to the neighbour, whose older entry is lost. Returns the offset. */
     private static int evict(long[] entries, int offset) {
-        if (entries[offset + STATE_LO] != 0) {
+        boolean isOccupied = entries[offset + STATE_LO] != 0;
+        if (isOccupied) {
             System.arraycopy(entries, offset, entries, neighbourOf(offset), ENTRY_WORDS);
         }
         return offset;
@@ -131,7 +137,9 @@ final class CheckedStateCache {
         entries[lastOffset + STATE_LO] = state.lo();
         entries[lastOffset + KEY_HI] = hi;
         entries[lastOffset + KEY_LO] = lo;
-        if (++addedSinceGrowth > entries.length / ENTRY_WORDS / GROWTH_DIVISOR) {
+        addedSinceGrowth++;
+        int capacity = entries.length / ENTRY_WORDS;
+        if (addedSinceGrowth > capacity / GROWTH_DIVISOR) {
             shared.grow(entries);
             addedSinceGrowth = 0;
         }

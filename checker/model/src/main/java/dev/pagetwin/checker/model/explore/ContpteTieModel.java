@@ -35,15 +35,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Checks that the implementation refines {@link ContpteBlocks}, the core (small specification) of contiguous PTEs. This
  * check is called a tie. It runs the implementation, since the full specification has no {@code PTE_CONT}.
  *
- * <p>The search takes every operation in every state. An <em>action</em> is the number of an operation. A
- * {@link ContpteExplainer} must be able to read the PTE writes and TLB flushes of each as steps of the core. The core
- * has only one bit that hardware sets, so this is done twice: with that bit as the dirty bit, and as the young bit.
+ * <p>The search takes every operation in every state. An <em>action</em> is the number of an operation. For each
+ * operation, a {@link ContpteExplainer} must find steps of the core that match the operation's PTE writes and TLB
+ * flushes. The core has only one bit that hardware sets, while a PTE has two. So each operation is matched twice: once
+ * for the dirty bit, and once for the young bit.
  *
  * <p>If the preset has races, each operation is taken again with a store by another CPU, once before each read and each
  * write of a PTE in the blocks that the operation writes. If the preset has aging, a load races in the same way.
  *
- * <p>The tie shows that the writes are safe, and not that they do what was asked: a fold (setting {@code PTE_CONT} on a
- * block) that gives a PTE another page or other permissions passes, if the block ends up uniform. The tie does not see:
+ * <p>The tie shows that the writes are safe. It does not show that they do what was asked. For example, a fold (setting
+ * {@code PTE_CONT} on a block) may wrongly change a PTE's page or permissions. That fold passes as long as the block
+ * ends up uniform. The tie does not see:
  *
  * <ul>
  *   <li>PMD mappings, and PTEs that are not valid, such as swap entries and {@code PROT_NONE};
@@ -134,7 +136,7 @@ public final class ContpteTieModel extends TieModel {
 
         @Override
         public void initial(Sink sink) {
-            emit(0, bootSnapshot, sink);
+            emit(/* action= */ 0, bootSnapshot, sink);
         }
 
         @Override
@@ -206,10 +208,11 @@ public final class ContpteTieModel extends TieModel {
         private void takeAtEachMoment(int action, PteRace race, Sink sink) {
             Set<RaceOutcome> outcomes = new HashSet<>();
             for (boolean beforeWrite : List.of(true, false)) {
-                int number = 0;
+                int accessNumber = 0;
                 do {
-                    number++;
-                    Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, number));
+                    accessNumber++;
+                    Op raced = new Raced(actionTable.op(action), race.at(beforeWrite, accessNumber));
+                    // A failure is reported with this raced form of the operation.
                     variant = raced;
                     kernel.restore(loaded);
                     impl.run(raced);
@@ -219,6 +222,8 @@ public final class ContpteTieModel extends TieModel {
                         sink.count(COUNTERS.indexOf(RACED));
                         emitIfExplained(action, outcome.state(), sink);
                     }
+                    // The loop ends when the operation has fewer than `accessNumber` PTE accesses, so that the race
+                    // comes too late.
                 } while (impl.raceOverlapped());
             }
         }

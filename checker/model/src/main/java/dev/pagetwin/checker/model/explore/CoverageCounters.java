@@ -28,8 +28,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>for each invariant, how often its precondition held;
- *   <li>the same for each monitor, a property of the hardware events of a step;
- *   <li>for each monitor that only asks for review, how often it was broken;
+ *   <li>for each monitor (a rule about the hardware events of a step), how often its precondition held;
+ *   <li>for each monitor whose violation is only a warning, to be reviewed by a human, how often it was broken;
  *   <li>for each progress property, the states that tested it;
  *   <li>for each race, the states in which it was under way; see {@link RaceCounters};
  *   <li>for each kind of operation and each reason, how often it was rejected;
@@ -67,7 +67,7 @@ final class CoverageCounters {
     /** Failures that {@link Question#wanted} filtered out. */
     static final int UNWANTED = FIRST_OTHER + 2;
 
-    /** Steps in which the design chose otherwise than the reference. */
+    /** Steps in which the design made a different choice than the reference implementation. */
     static final int DIFFERING = FIRST_OTHER + 3;
 
     /** States that needed a progress check of their own; see {@link Descent}. */
@@ -76,10 +76,12 @@ final class CoverageCounters {
     /** States whose progress check gave up. */
     static final int PROGRESS_UNDECIDED = FIRST_OTHER + 5;
 
-    /** States in which the features of the preset meet on one page. */
+    /** States in which all features of a preset such as {@code swap+fork} act on the same page. */
     static final int TOGETHER = FIRST_OTHER + 6;
 
-    /** States that reach the goal of the preset's {@link Widening}, such as two pages in swap at once. */
+    /**
+     * States that use the extra room of an enlarged preset, such as two pages in swap at once; see {@link Widening}.
+     */
     static final int WIDE = FIRST_OTHER + 7;
 
     /** The first of the counters for {@link Question#sometimes}, which follow {@link #NAMES}. */
@@ -171,7 +173,10 @@ final class CoverageCounters {
         return FIRST_MONITOR + monitor;
     }
 
-    /** The invariants that a state violates, assuming correct reference counts. Records which preconditions held. */
+    /**
+     * The invariants that a state violates, assuming correct reference counts. Saves the oracle's counts first, so that
+     * {@link #count} can tell which preconditions held in this state.
+     */
     List<String> judge(Machine m) {
         for (int i = 0; i < preconditionsBefore.length; i++) {
             preconditionsBefore[i] = stateOracle.preconditions(i);
@@ -189,7 +194,8 @@ final class CoverageCounters {
         countIf(meeting.happensIn(m), TOGETHER, sink);
         countIf(widening != null && widening.isReachedIn(m), WIDE, sink);
         for (int i = 0; i < preconditionsBefore.length; i++) {
-            countIf(stateOracle.preconditions(i) > preconditionsBefore[i], i, sink);
+            boolean preconditionHeld = stateOracle.preconditions(i) > preconditionsBefore[i];
+            countIf(preconditionHeld, /* counter= */ i, sink);
         }
         races.count(m, sink);
     }

@@ -42,8 +42,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>The search cannot renumber ids inside the design's own state. So the test also compares the design's saved state
- * between the two runs. Where that differs, the design stores ids of this kind, and the search must not merge states
- * that differ in them.
+ * between the two runs. If the saved states differ, the design stores ids of the renumbered kind. The search must then
+ * keep apart any states that differ in those ids.
  */
 final class DeclaredSymmetry {
     private static final int RUNS = 8;
@@ -75,7 +75,7 @@ final class DeclaredSymmetry {
         BitSet stored = new BitSet();
         for (int run = 0; run < RUNS; run++) {
             List<Op> ops = test.randomSteps();
-            Trace original = test.trace(List.of(), ops);
+            Trace original = test.trace(/* prefix= */ List.of(), ops);
             for (int kind = IdKinds.MM; kind <= IdKinds.SLOT; kind++) {
                 if (test.storesIds(kind, ops, original)) {
                     stored.set(kind);
@@ -111,6 +111,7 @@ final class DeclaredSymmetry {
         Map<Integer, List<Op>> byKind = new TreeMap<>();
         for (int action = 0; action < actionTable.size(); action++) {
             Op op = actionTable.op(action);
+            // guard() returns the reason to reject the operation, or null if the operation is allowed.
             if (!actionTable.onlyObserves(action) && op.guard(m) == null) {
                 byKind.computeIfAbsent(actionTable.kind(action), kind -> new ArrayList<>())
                         .add(op);
@@ -126,7 +127,7 @@ final class DeclaredSymmetry {
      * @param kinds the allowed operations, one list for each kind
      */
     private @Nullable Op drawStep(List<List<Op>> kinds, Machine m, List<Op> earlier) {
-        // The sort is stable, so the shuffle breaks its ties.
+        // The sort is stable, so kinds that were taken equally often stay in their shuffled order.
         Collections.shuffle(kinds, random);
         kinds.sort(Comparator.comparingLong(kind -> countOfSameKind(kind.get(0), earlier)));
         for (List<Op> kind : kinds) {
@@ -170,7 +171,7 @@ final class DeclaredSymmetry {
         if (isIdentity) {
             return false;
         }
-        // The machine boots with process 0. To renumber that, it forks a process with the new number, and exits.
+        // The machine boots with process 0. To renumber it, process 0 forks a child with the new number and then exits.
         MmId first = MmId.of(0);
         List<Op> prefix =
                 kind == IdKinds.MM ? List.of(new Fork(first, MmId.of(newIds[0])), new Exit(first)) : List.of();

@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <em>preset</em> is the named configuration that was searched: the size of the machine and the enabled operations.
  *
  * @param outcome the engine's result
- * @param failing a shortest operation sequence that ends in a failure that {@link Question#wanted} selects, or null if
- *     none was found
+ * @param failing a shortest operation sequence that fails, or null if none was found. Only failures selected by
+ *     {@link Question#wanted} count.
  * @param bytes peak memory use of the tables and queue
  * @param nanos elapsed nanoseconds
  */
@@ -46,7 +46,7 @@ public record ExplorationResult(
 
     /**
      * The number of states that have tested a progress property. A state with work in progress tests that its calls can
-     * finish. An idle state tests that all memory can be freed.
+     * finish. A state without work in progress tests that all memory can be freed.
      */
     public long tested(Liveness property) {
         return counter(CoverageCounters.liveness(property));
@@ -87,7 +87,7 @@ public record ExplorationResult(
         return counter(CoverageCounters.UNWANTED);
     }
 
-    /** The number of steps in which the design chose otherwise than the reference. */
+    /** The number of steps in which the design made a different choice than the reference implementation. */
     public long differing() {
         return counter(CoverageCounters.DIFFERING);
     }
@@ -105,7 +105,10 @@ public record ExplorationResult(
         return counter(CoverageCounters.TOGETHER);
     }
 
-    /** Whether a generated preset was exhausted although its features never acted on the same page. */
+    /**
+     * Whether the search of a preset such as {@code swap+fork} visited every state, and the features acted on the same
+     * page in none of them.
+     */
     public boolean featuresNeverTogether() {
         return isExhausted() && together() == 0 && !question.preset().features().isEmpty();
     }
@@ -133,7 +136,8 @@ public record ExplorationResult(
         // The counters of preconditions and races come first, then those of rejections. STUCK is the first of the rest.
         for (int i = 0; i < CoverageCounters.STUCK; i++) {
             // Most pairs of an operation and a reason cannot occur, so rejections with a count of 0 are left out.
-            if (i < CoverageCounters.REJECTIONS || counter(i) > 0) {
+            boolean isRejection = i >= CoverageCounters.REJECTIONS;
+            if (!isRejection || counter(i) > 0) {
                 counts.put(CoverageCounters.NAMES.get(i), counter(i));
             }
         }

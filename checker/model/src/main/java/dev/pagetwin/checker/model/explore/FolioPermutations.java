@@ -15,11 +15,14 @@ import java.util.stream.IntStream;
  *
  * <p>Ids move only in aligned <em>groups</em> of the largest folio size, which keeps large folios aligned and
  * contiguous. With folios of two pages and four frames, the permutations are {@code [0, 1, 2, 3]} and
- * {@code [2, 3, 0, 1]}. A trailing partial group stays in place. Groups are further divided into classes, such as by
- * swap device, and change places only within their class.
+ * {@code [2, 3, 0, 1]}. A trailing partial group stays in place. Each group also has a <em>class</em>, a number such as
+ * that of its swap device. Two groups may change places only if they have the same class.
  */
 final class FolioPermutations {
-    /** The most permutations: each one costs an encoding per state. Groups that would make more stay in place. */
+    /**
+     * The limit on the number of permutations, because each costs one encoding per state. If permuting a class would
+     * exceed the limit, the groups of that class stay in place.
+     */
     private static final int MAX_PERMUTATIONS = 24;
 
     private FolioPermutations() {}
@@ -44,10 +47,16 @@ final class FolioPermutations {
         return permuteGroups(
                 bounds.slots(),
                 bounds.order(),
-                first -> first % perDevice + size <= perDevice ? first / perDevice : ownClass(first));
+                first -> {
+                    boolean liesOnOneDevice = first % perDevice + size <= perDevice;
+                    return liesOnOneDevice ? first / perDevice : ownClass(first);
+                });
     }
 
-    /** A class for the group with this first id alone, which therefore never moves. Other classes are not negative. */
+    /**
+     * A class that contains only the group starting at {@code first}, so that this group never moves. The number is
+     * negative, unlike those of all shared classes.
+     */
     private static int ownClass(int first) {
         return -1 - first;
     }
@@ -77,21 +86,25 @@ final class FolioPermutations {
         }
         List<int[]> permutations = List.of(IntStream.range(0, count).toArray());
         for (List<Integer> groups : classes.values()) {
-            if (factorial(groups.size()) <= MAX_PERMUTATIONS / permutations.size()) {
-                permutations = withEachOrderOf(groups, size, permutations);
+            boolean staysWithinLimit = factorial(groups.size()) <= MAX_PERMUTATIONS / permutations.size();
+            if (staysWithinLimit) {
+                permutations = withEachArrangementOf(groups, size, permutations);
             }
         }
         return permutations;
     }
 
-    /** Combines each permutation so far with each order of the groups of one more class, given by their first ids. */
-    private static List<int[]> withEachOrderOf(List<Integer> groups, int size, List<int[]> ofOtherGroups) {
+    /**
+     * Combines each permutation so far with each arrangement of one more class. {@code groups} holds the first id of
+     * each group in that class.
+     */
+    private static List<int[]> withEachArrangementOf(List<Integer> groups, int size, List<int[]> ofOtherGroups) {
         List<int[]> permutations = new ArrayList<>();
         for (int[] others : ofOtherGroups) {
-            for (int[] groupOrder : Permutations.all(groups.size())) {
+            for (int[] arrangement : Permutations.all(groups.size())) {
                 int[] numbers = others.clone();
-                for (int i = 0; i < groupOrder.length; i++) {
-                    System.arraycopy(others, groups.get(groupOrder[i]), numbers, groups.get(i), size);
+                for (int i = 0; i < arrangement.length; i++) {
+                    System.arraycopy(others, groups.get(arrangement[i]), numbers, groups.get(i), size);
                 }
                 permutations.add(numbers);
             }

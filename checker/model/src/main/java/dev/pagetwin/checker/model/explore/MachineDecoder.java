@@ -35,7 +35,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Decodes a state of the specification from the bit string that {@link MachineEncoder} has written. Each method here
- * mirrors the one of the same name there, which shows what each value means. Java evaluates arguments from left to
+ * reads what the encoder's method of the same name writes. Java evaluates arguments from left to
  * right, so a constructor call reads its components in their order. An optional value is a flag, followed by the value
  * if the flag is set. Not thread-safe.
  *
@@ -65,6 +65,7 @@ final class MachineDecoder {
     /** Decodes the state at the start of these words. */
     Machine get(long[] words, int from, int length) {
         in.load(words, from, length);
+        // The flag before each address space says whether its process exists.
         IdMap<MmId, Mm> mms = IdMap.of(bounds.mmIds(), id -> flag() ? mm() : null);
         IdMap<Pfn, Folio> folios = boot.folios();
         IdMap<Pfn, Page> pages = boot.pages();
@@ -121,7 +122,8 @@ final class MachineDecoder {
                 leaves = leaves.with(va, new Leaf(/* order= */ nibble()));
             }
         }
-        return new Mm(vmas, ptes, ghost, flag() ? call() : null, pins, leaves);
+        Call callInProgress = flag() ? call() : null;
+        return new Mm(vmas, ptes, ghost, callInProgress, pins, leaves);
     }
 
     private Vma vma() {

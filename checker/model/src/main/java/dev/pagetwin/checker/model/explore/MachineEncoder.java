@@ -28,6 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Encodes specification states as bit strings, which {@link MachineDecoder} reads. Two states are equal exactly if
  * their encodings are. {@code MachineEncoderTest} fails if a component of the state is missing here. Not thread-safe.
+ *
+ * <p>Each private method appends the value that it is named after. A <em>flag</em> is one bit, and a <em>nibble</em> is
+ * four. An optional value is a flag, followed by the value if there is one. The <em>ghost</em> of an address is the
+ * specification's record of what user space has stored there. A <em>leaf</em> is a PMD mapping.
  */
 final class MachineEncoder {
     /** The width of an enum constant, a tag, a data value, a folio order and the type of a call. */
@@ -45,6 +49,7 @@ final class MachineEncoder {
 
     /** The width of an id, and of a length in pages. */
     static int idBits(Bounds b) {
+        // A length can be as large as vas() itself, so it needs one more value than an address.
         return Bits.width(Collections.max(List.of(b.mms(), b.vas() + 1, b.pages(), b.slots(), b.offsets())));
     }
 
@@ -71,7 +76,7 @@ final class MachineEncoder {
             nibble(m.slot(SlotId.of(i)).state().ordinal());
             nibble(m.slot(SlotId.of(i)).data());
             Tags saved = m.tagStore().saved().get(SlotId.of(i));
-            if (present(saved)) {
+            if (putPresence(saved)) {
                 tags(saved);
             }
         }
@@ -86,7 +91,7 @@ final class MachineEncoder {
     }
 
     private void mm(@Nullable Mm mm) {
-        if (!present(mm)) {
+        if (!putPresence(mm)) {
             return;
         }
         for (int i = 0; i < bounds.vas(); i++) {
@@ -109,13 +114,13 @@ final class MachineEncoder {
             }
         }
         Call call = mm.call();
-        if (present(call)) {
+        if (putPresence(call)) {
             call(call);
         }
     }
 
     private void vma(@Nullable Vma vma) {
-        if (present(vma)) {
+        if (putPresence(vma)) {
             nibble(vma.prot().ordinal());
             Offset offset = vma.offset();
             flags(vma.mte(), offset != null);
@@ -215,13 +220,13 @@ final class MachineEncoder {
     }
 
     private void folio(@Nullable Folio folio) {
-        if (!present(folio)) {
+        if (!putPresence(folio)) {
             return;
         }
         nibble(folio.order());
         nibble(folio.lock().ordinal());
         Destination to = folio.to();
-        if (present(to)) {
+        if (putPresence(to)) {
             pfn(to.page());
             flags(to.moved(), to.empty());
         }
@@ -267,13 +272,13 @@ final class MachineEncoder {
     // ---- single values
 
     private void optionalPfn(@Nullable Pfn pfn) {
-        if (present(pfn)) {
+        if (putPresence(pfn)) {
             pfn(pfn);
         }
     }
 
     private void optionalVa(@Nullable Va va) {
-        if (present(va)) {
+        if (putPresence(va)) {
             va(va);
         }
     }
@@ -298,9 +303,9 @@ final class MachineEncoder {
         out.putChecked(value, NIBBLE);
     }
 
-    /** Writes whether there is a value, and returns the same. */
+    /** Appends a flag that says whether the value is non-null, and returns that flag. */
     @EnsuresNonNullIf(expression = "#1", result = true)
-    private boolean present(@Nullable Object value) {
+    private boolean putPresence(@Nullable Object value) {
         flag(value != null);
         return value != null;
     }
@@ -309,6 +314,7 @@ final class MachineEncoder {
         out.put(value ? 1 : 0, 1);
     }
 
+    /** Appends two flags with one write, the first in the lower bit. */
     private void flags(boolean first, boolean second) {
         out.put((first ? 1 : 0) | (second ? 2 : 0), 2);
     }

@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * If the search has a depth limit, the encoding begins with one word for the depth.
  *
  * <p>The engine knows only <em>actions</em>, the numbers of the {@link ActionTable}. One action may be taken several
- * times in a state: plainly, with a racing access of another CPU, or with another allocation failing. Such a version of
- * an action's operation is called a <em>variant</em>.
+ * times in a state: undisturbed, with a racing access of another CPU, or with another allocation failing. Such a
+ * version of an action's operation is called a <em>variant</em>.
  */
 abstract class MachineExpander implements Expander {
     final Question question;
@@ -28,6 +28,7 @@ abstract class MachineExpander implements Expander {
     final @Nullable Canonicalizer canonicalizer;
 
     final CheckedStateCache checkedStates;
+    /** Saves most progress checks, by finding a step that brings the loaded state closer to finishing its work. */
     final Descent descent;
     final CoverageCounters coverage;
 
@@ -49,7 +50,7 @@ abstract class MachineExpander implements Expander {
     /** The loaded state's depth, if the search has a depth limit. */
     int depth;
 
-    /** The variant that is being taken, or null while the action's own operation is. */
+    /** The variant that is being taken, or null while the action's operation is taken unchanged. */
     @Nullable
     Op variant;
 
@@ -98,16 +99,19 @@ abstract class MachineExpander implements Expander {
      * such an action again as variants, in which a later allocation is the first to fail.
      */
     final @Nullable SavesTags failingSave(int action) {
-        return actionTable.op(action) instanceof SavesTags save
-                        && save.tagalloc().injects()
-                ? save
-                : null;
+        if (actionTable.op(action) instanceof SavesTags save && save.tagalloc().injects()) {
+            return save;
+        }
+        return null;
     }
 
-    /** The progress check of the loaded state; null if it passes. */
+    /**
+     * Checks whether the loaded state can make progress. Returns null if it can, or else a description of how it is
+     * stuck.
+     */
     abstract @Nullable Stall stall();
 
-    /** Checks that the loaded state can make progress, so is no deadlock, and reports the result to the sink. */
+    /** Checks that the loaded state can make progress (is not deadlocked), and reports the result to the sink. */
     final void checkProgress(Sink sink) {
         sink.count(CoverageCounters.PROGRESS_SEARCHED);
         Stall stall = stall();
@@ -143,10 +147,11 @@ abstract class MachineExpander implements Expander {
             return;
         }
         if (!checkedStates.has(fingerprint)) {
-            Bits code = canonicalizer.code(null);
+            Bits code = canonicalizer.code(/* hidden= */ null);
             key.of(code.array(), 0, code.words());
             checkedStates.add(fingerprint, key.hi(), key.lo());
         }
+        // hi() and lo() are the two halves of the key that the cache has just found or added.
         sink.next(action, checkedStates.hi(), checkedStates.lo(), words, 0, length);
     }
 }

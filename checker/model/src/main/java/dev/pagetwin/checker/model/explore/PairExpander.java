@@ -53,11 +53,12 @@ import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
  * </ol>
  *
  * <p>A step is judged in two tiers. {@link QuickChecks} accepts nearly all steps cheaply. A step that it does not
- * accept goes to the full {@link StepChecker}, which either describes the failure or, when comparing by refinement,
- * finds that the design has made another choice that is also allowed.
+ * accept goes to the full {@link StepChecker}, which either describes the failure or accepts the step as a
+ * <em>refinement</em>: the design has made a different choice than the specification, but a safe one. Refinement is
+ * allowed only in some modes of comparison.
  *
- * <p>The base class holds the <em>loaded state</em>, the one being expanded, in {@code machine} and {@code depth}. Its
- * field {@code variant} is the variant being taken, or null for the plain operation.
+ * <p>The base class holds the <em>loaded state</em> (the state being expanded) in {@code machine} and {@code depth}.
+ * Its field {@code variant} is the variant being taken, or null while the operation is taken unchanged.
  *
  * <p>A <em>monitor</em> is a property of the hardware events of one step, such as PTE writes and TLB flushes. A value
  * named {@code monitorsMet} has one bit for each monitor whose precondition held, or is {@link QuickChecks#WRONG} if
@@ -73,7 +74,9 @@ final class PairExpander extends MachineExpander {
     private final QuickChecks quick;
     private final StepChecker checker;
 
-    /** Evaluates the properties for {@link #checker}, and remembers which monitors its last step has met. */
+    /**
+     * Evaluates the properties for {@link #checker}, and remembers which monitors' preconditions held in the last step.
+     */
     private final Oracle oracleOfChecker = new Oracle();
 
     private final PairSymmetry symmetry;
@@ -85,7 +88,7 @@ final class PairExpander extends MachineExpander {
     /** For each action, the ordinal of its rejection in the loaded state, or {@link QuickChecks#ENABLED}. */
     private final int[] rejections;
 
-    /** Whether the design may choose otherwise than the specification, as long as the choice is a safe one. */
+    /** Whether the design may make a different choice than the specification, as long as that choice is safe. */
     private final boolean allowsRefinement;
 
     /** Whether the preset lets another CPU race with the PTE accesses of a step. */
@@ -110,8 +113,8 @@ final class PairExpander extends MachineExpander {
     private int allocationsOfAction;
 
     /**
-     * The state after the current step if the quick checks have refused it, else null. If they accept it when asked
-     * again, the design is not deterministic.
+     * The state after the current step, if the quick checks have refused that state; otherwise null. The checks are
+     * later repeated on it. If they then accept it, the design is not deterministic.
      */
     private @Nullable Machine stateRefusedByQuickChecks;
 
@@ -153,7 +156,7 @@ final class PairExpander extends MachineExpander {
         // The initial state is emitted like a successor, at depth + 1.
         depth = -1;
         kernel.restore(startSnapshot);
-        emitIfCorrect(0, startMachine, startSnapshot, sink);
+        emitIfCorrect(/* action= */ 0, startMachine, startSnapshot, sink);
     }
 
     @Override
@@ -170,6 +173,7 @@ final class PairExpander extends MachineExpander {
      */
     @Override
     public @Nullable String violation() {
+        // The specification's own states are known to satisfy the invariants; see stopTrustingSpecification().
         if (question.trustsSpecification()) {
             return null;
         }
@@ -206,7 +210,8 @@ final class PairExpander extends MachineExpander {
             checkEachRejection(sink);
         }
         takeEnabledActions(sink);
-        if (!alwaysChecksProgress && !descent.isFound()) {
+        boolean isProgressProven = descent.isFound();
+        if (!alwaysChecksProgress && !isProgressProven) {
             checkProgress(sink);
         }
         if (stuck) {
@@ -231,7 +236,10 @@ final class PairExpander extends MachineExpander {
         }
     }
 
-    /** Counts those of the design's own conditions that hold in the loaded state. The search must reach each. */
+    /**
+     * Counts the design's {@code @Sometimes} conditions that hold in the loaded state. Each must hold in some state of
+     * the search.
+     */
     private void countDesignConditions(Sink sink) {
         int counter = CoverageCounters.SOMETIMES;
         for (boolean holds : impl.ownProperties().reached(machine).values()) {
@@ -250,8 +258,8 @@ final class PairExpander extends MachineExpander {
     }
 
     /**
-     * Runs the rejected operations one by one, after their batch has failed. Reports each that the implementation does
-     * not reject alike, or that changes its state.
+     * Runs the rejected operations one by one, after their batch has failed. Reports an operation if the implementation
+     * does not reject it for the same reason, or if it changes the implementation's state.
      */
     private void checkEachRejection(Sink sink) {
         boolean foundMismatch = false;
@@ -289,7 +297,8 @@ final class PairExpander extends MachineExpander {
         if (variant == null) {
             allocationsOfAction = impl.allocations();
         }
-        // Races are tried only on the plain operation, and only on the contpte blocks that it has written.
+        // Races are not combined with other variants. They are tried only on the contpte blocks that the step has
+        // written.
         Set<PteRace> races = hasRaces && variant == null ? impl.raceWindows().inWrittenBlocks() : Set.of();
         LongArrayList change = races.isEmpty() ? null : describeLastChange();
         if (monitorsMet != QuickChecks.WRONG && emitIfBothAgree(action, spec, sink)) {
@@ -297,7 +306,8 @@ final class PairExpander extends MachineExpander {
             descent.see(machine, action, spec.machine());
         } else {
             stuck = false;
-            if (!judgeInFull(action, sink)) {
+            boolean isAcceptedAsRefinement = judgeInFull(action, sink);
+            if (!isAcceptedAsRefinement) {
                 return;
             }
         }
@@ -309,8 +319,9 @@ final class PairExpander extends MachineExpander {
     // ---- failing allocations
 
     /**
-     * Takes an operation that saves tags again for each allocation that it reaches: with all allocations from the nth
-     * on failing, and with only the nth failing. The engine sees all these variants as the same action.
+     * Repeats an operation that saves tags, with injected allocation failures. For each allocation number n that the
+     * operation reaches, there are two variants: all allocations from the nth on fail, or only the nth fails. The
+     * engine sees all these variants as the same action.
      */
     private void stepWithEachAllocationFailing(int action, SavesTags save, Sink sink) {
         for (int nth = 1; nth <= Op.Alloc.MAX_NTH; nth++) {
@@ -319,7 +330,8 @@ final class PairExpander extends MachineExpander {
             if (allocations < nth) {
                 break;
             }
-            // Without refinement, only an allocation that the specification makes too may fail.
+            // If the specification succeeds, it makes fewer than n allocations. Failing an extra allocation of the
+            // design would be a mismatch, unless refinement is allowed.
             if (!allowsRefinement && succeedsInSpecification(failsFromNth)) {
                 break;
             }
@@ -377,7 +389,7 @@ final class PairExpander extends MachineExpander {
         return kernel.snapshot(loadedSnapshot);
     }
 
-    /** Called when one of several outcomes that a race may have does not match, which says nothing about the rest. */
+    /** A race may have several allowed outcomes. This is called after one has not matched, before the next is tried. */
     void forgetRefusedState() {
         stateRefusedByQuickChecks = null;
     }
@@ -390,7 +402,7 @@ final class PairExpander extends MachineExpander {
             return false;
         }
         Machine spec = allowed.machine();
-        // The successor is the specification's own state, unless it has to adopt a choice of the design.
+        // adopted() returns spec itself, or a copy with the design's choices in it, or null if the design throws.
         Machine next = quick.adopted(spec);
         if (next == null) {
             return false;
@@ -511,8 +523,9 @@ final class PairExpander extends MachineExpander {
     }
 
     /**
-     * Called when the design departs from the specification's own states. From here on the invariants could find a bug
-     * of the design, so a search that has skipped them ({@link Question#trustsSpecification}) must begin again.
+     * Called when the design reaches a state that the specification alone would not. A search that <em>trusts</em> the
+     * specification skips the invariants, because the specification's own states satisfy them. That no longer holds, so
+     * the exception makes the search start again with the invariants on.
      */
     private void stopTrustingSpecification() {
         if (question.trustsSpecification()) {

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Presents a {@link Question}, the parameters of a search, to the search engine as a {@link Model}. A state is that of
- * the specification, paired with that of the implementation if the question names a design. {@link SpecExpander} or
- * {@link PairExpander} computes the successors.
+ * Presents a {@link Question}, the parameters of a search, to the search engine as a {@link Model}. A state of the
+ * search holds the specification's state. If the question names a design, it also holds the implementation's state.
+ * {@link SpecExpander} or {@link PairExpander} computes the successors.
  */
 public final class PairModel implements Model {
     /** Cache capacity: a sixteenth of the heap at 32 bytes per state. Older states are evicted. */
@@ -27,7 +27,10 @@ public final class PairModel implements Model {
     private final List<String> counters;
     private final CheckedStateCache checkedStates;
 
-    /** The kinds of id that a design with declared symmetry stores; null for any other search. */
+    /**
+     * The kinds of id (process, frame, slot) that the design keeps in its own state. Null unless symmetry reduction is
+     * on and the design is declared {@code @Symmetric}.
+     */
     private final @Nullable BitSet storedIds;
 
     /**
@@ -45,6 +48,7 @@ public final class PairModel implements Model {
         this.actionTable = new ActionTable(question.preset());
         this.actions = actionTable.names();
         Design design = question.design();
+        // storedIds() also tests the design's declaration, and throws if it is false.
         this.storedIds = question.symmetry() && design != null && design.declaresSymmetry()
                 ? DeclaredSymmetry.storedIds(question, design, actionTable)
                 : null;

@@ -60,7 +60,8 @@ final class RaceCounters {
 
     /** Counts the races that are under way in a state. */
     void count(Machine m, Sink sink) {
-        if (!m.mms().any(mm -> mm.call() != null)) {
+        boolean isAnyCallInProgress = m.mms().any(mm -> mm.call() != null);
+        if (!isAnyCallInProgress) {
             return;
         }
         Arrays.fill(processesInCall, 0);

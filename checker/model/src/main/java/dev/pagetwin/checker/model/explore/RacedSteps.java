@@ -49,8 +49,9 @@ final class RacedSteps {
     private final Sink sink;
 
     /**
-     * The changes that are known to be safe for readers, each with the monitors that the readers met. The same change
-     * occurs in many states, and is raced only once. The expander keeps this cache from one action to the next.
+     * A cache. A key is a <em>change</em>: an encoding of the writes of one step, as a reader could see them. The value
+     * is the {@code monitorsMet} of the readers, which all passed. The same change occurs in many states, and is raced
+     * only once. The expander keeps this cache from one action to the next.
      */
     private final Map<LongArrayList, Integer> monitorsOfSafeChanges;
 
@@ -65,7 +66,8 @@ final class RacedSteps {
     /**
      * Takes the action with each race at each moment.
      *
-     * @param change encodes what a reader could see of the action. This method extends it to the key of the cache
+     * @param change encodes what a reader could see of the action. This method appends a word, and then uses the list
+     *     as the cache key
      * @param loadsSetFlags whether a racing load can set the access flag. If not, loads are not raced
      */
     void takeAll(Set<PteRace> races, LongArrayList change, boolean loadsSetFlags) {
@@ -134,8 +136,8 @@ final class RacedSteps {
     }
 
     /**
-     * Races each reader with the action at each moment, and caches the change if all runs pass. Returns the monitors
-     * whose preconditions the readers have met, or 0 after a failure.
+     * Races each reader with the action at each moment, and caches the change if all runs pass. Returns the combined
+     * {@code monitorsMet} of the runs, or 0 (no monitor) after a failure.
      */
     private int judgeReaders(List<PteRace> readers, LongArrayList change) {
         IntArrayList monitorsOfRuns = new IntArrayList();
@@ -153,6 +155,7 @@ final class RacedSteps {
         if (monitorsOfSafeChanges.size() == MAX_REMEMBERED_CHANGES) {
             monitorsOfSafeChanges.clear();
         }
+        // Take the union of the bit sets of all runs.
         int monitorsMet = monitorsOfRuns.primitiveStream().reduce(0, (first, second) -> first | second);
         monitorsOfSafeChanges.put(change, monitorsMet);
         return monitorsMet;

@@ -21,16 +21,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that the PTE writes and TLB flushes of one kernel operation follow {@link ContpteBlocks}, the small
  * specification (core) of contiguous PTEs. It translates each event, in order, into steps of the core. The operation is
- * <em>explained</em> if the core allows all these steps, and has the kernel's page tables after each.
+ * <em>explained</em> if the core allows all these steps, and if the core's page tables equal the kernel's after each
+ * step.
  *
  * <ul>
  *   <li>A block of PTEs is <em>folded</em> if they have {@code PTE_CONT}. The kernel rewrites such a block in a loop,
  *       which is one step of the core.
  *   <li>The core <em>holds</em> a PTE value between clearing or building it and setting it, as the kernel does in a
  *       local variable. A value that is not set again is released.
- *   <li>A dirty bit that the kernel or hardware has set becomes a {@code store} step. A store by another CPU shows in
- *       the old value of the next write to that PTE. The core then has the bit, so a kernel that drops it no longer
- *       matches.
+ *   <li>A dirty bit that the kernel or hardware has set becomes a {@code store} step. A store by another CPU shows as a
+ *       dirty bit in the old value of the next write to that PTE. The core's PTE is then dirty too. If the kernel later
+ *       drops the bit, the two PTEs differ.
  * </ul>
  */
 public final class ContpteExplainer {
@@ -50,13 +51,13 @@ public final class ContpteExplainer {
     /** Whether the operation may clear the dirty bit of a PTE that stays valid. */
     private final boolean mayClean;
 
-    /** Is given the name of each step that the core takes. */
+    /** Receives the name of each step that the core takes. */
     private final Consumer<String> takenSteps;
 
     /** The kernel's valid PTEs after the writes so far. */
     private final Map<Address, Pte> kernelPtes;
 
-    /** The writes that are not yet translated: those so far of a loop over a folded block. */
+    /** The writes that are not yet translated, because the kernel is still in its loop over a folded block. */
     private final List<Write> pendingWrites = new ArrayList<>();
 
     /**
@@ -85,10 +86,12 @@ public final class ContpteExplainer {
                     }
                 }
             }
+            // Release the PTE values that the operation has cleared or built, and never set.
             for (Address address : List.copyOf(core.held().keySet())) {
                 take("release", core::release, address);
             }
-            return pendingWrites.isEmpty() && core.unflushed().isEmpty() && catchesUpWith(states.ptes());
+            boolean isComplete = pendingWrites.isEmpty() && core.unflushed().isEmpty();
+            return isComplete && matchesAfterStores(states.ptes());
         } catch (StepDisabled forbidden) {
             return false;
         }
@@ -122,10 +125,10 @@ public final class ContpteExplainer {
         }
         takeWrites(pendingWrites);
         pendingWrites.clear();
-        return catchesUpWith(kernelPtes);
+        return matchesAfterStores(kernelPtes);
     }
 
-    /** Takes the step for one write, or for those of a whole folded block. The first write tells which step it is. */
+    /** Takes the step for one write, or for all writes to a folded block. The first write tells which step it is. */
     private void takeWrites(List<Write> writes) {
         for (Write write : writes) {
             storeIfDirty(write.address(), write.was());
@@ -164,7 +167,8 @@ public final class ContpteExplainer {
 
     /**
      * Makes the core hold the value that a write is about to set. If this operation has cleared a PTE of the same page,
-     * that old value is used and not a new one, so that a lost dirty bit shows as a difference.
+     * the core keeps the cleared value, with its dirty bit. So if the kernel has lost that bit, the core's PTE and the
+     * kernel's PTE differ.
      */
     private void holdPteFor(Write write) {
         Address address = write.address();
@@ -200,7 +204,7 @@ public final class ContpteExplainer {
      * Takes a store for each dirty bit that only the kernel's PTEs have, and returns whether the core then has the same
      * PTEs. So the kernel may have more dirty bits than the core, but not fewer.
      */
-    private boolean catchesUpWith(Map<Address, Pte> ptes) {
+    private boolean matchesAfterStores(Map<Address, Pte> ptes) {
         ptes.forEach(this::storeIfDirty);
         for (Map.Entry<Address, Pte> entry : core.ptes().entrySet()) {
             Pte pte = entry.getValue();

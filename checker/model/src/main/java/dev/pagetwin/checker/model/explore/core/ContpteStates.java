@@ -19,8 +19,8 @@ import java.util.Set;
 
 /**
  * Translates the page tables of a running kernel into the types of {@link ContpteBlocks}, the small specification
- * (core) of contiguous PTEs. The core has only one bit that hardware sets, which it calls dirty. An instance maps
- * either the kernel's dirty bit or its young bit to that one.
+ * (core) of contiguous PTEs. The core has only one bit that hardware sets, which it calls dirty. In each instance of
+ * this class, the core's dirty bit stands either for the kernel's dirty bit or for its young bit.
  */
 public final class ContpteStates {
     /** The bit of a PTE for which the core's dirty bit stands. */
@@ -29,7 +29,7 @@ public final class ContpteStates {
         YOUNG
     }
 
-    /** The operations of {@code MADV_FREE}, which gives up both bits. */
+    /** The operations of {@code MADV_FREE}, which clears both the dirty and the young bit. */
     private static final Set<String> LAZY_FREE = Set.of("batch.free", "lazy-free.mark");
 
     // The core only compares protections, so each is an int made of these bits.
@@ -63,6 +63,7 @@ public final class ContpteStates {
         for (int mm = 0; mm < bounds.mms(); mm++) {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 long word = view.rawPte(mm, va);
+                // Round the address down to a multiple of the PMD size, 2^order pages.
                 int firstOfPmd = (va >> bounds.order()) << bounds.order();
                 if (PteCodec.isValid(word) && !view.pteHuge(mm, firstOfPmd)) {
                     ptes.put(address(mm, va), pte(word));

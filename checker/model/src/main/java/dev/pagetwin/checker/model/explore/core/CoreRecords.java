@@ -65,6 +65,7 @@ public final class CoreRecords {
     @SuppressWarnings("unchecked") // The constructor is that of the state's own class.
     public static <S extends Record> S copy(S state) {
         List<Object> tables = tablesOf(state);
+        // Copy each map and each set.
         tables.replaceAll(table -> table instanceof Map<?, ?> map ? new HashMap<>(map) : new HashSet<>((Set<?>) table));
         try {
             Object copy = SHAPES.get(state.getClass()).constructor().newInstance(tables.toArray());
@@ -74,7 +75,10 @@ public final class CoreRecords {
         }
     }
 
-    /** The name of the first invariant that fails in a state, or null. One that looks up a missing value fails too. */
+    /**
+     * The name of the first invariant that fails in a state, or null. An invariant also fails if it throws
+     * {@link StepDisabled}, as it does when it looks up a missing value.
+     */
     public static @Nullable String brokenInvariant(Record state) {
         for (Method invariant : SHAPES.get(state.getClass()).invariants()) {
             if (!holds(invariant, state)) {

@@ -35,7 +35,10 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
         return methodsOf(core).stream().map(Method::getName).toList();
     }
 
-    /** Each step with each combination of these values, which are listed by the type of a parameter. */
+    /**
+     * Lists each step with each combination of arguments. {@code values} gives the possible arguments for each
+     * parameter type.
+     */
     static List<CoreStep> all(Class<? extends Record> core, Map<Class<?>, List<? extends Object>> values) {
         List<CoreStep> steps = new ArrayList<>();
         methodsOf(core).forEach(method -> addBindings(method, List.of(), values, steps));
@@ -65,6 +68,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
 
     private static MethodHandle bind(Method method, List<Object> arguments) {
         try {
+            // Parameter 0 is the receiver, the state. Bind all parameters after it.
             return MethodHandles.insertArguments(MethodHandles.lookup().unreflect(method), 1, arguments.toArray())
                     .asType(MethodType.methodType(void.class, Record.class));
         } catch (IllegalAccessException e) {
@@ -97,6 +101,7 @@ public record CoreStep(Method method, List<Object> arguments, MethodHandle call)
         StringJoiner text = new StringJoiner(", ", name() + "(", ")");
         for (int index = 0; index < arguments.size(); index++) {
             Object argument = arguments.get(index);
+            // Drop the name of a record's type: Address[mm=A, va=v0] becomes [mm=A, va=v0].
             String value = argument.toString().replace(argument.getClass().getSimpleName() + "[", "[");
             text.add(method.getParameters()[index].getName() + "=" + value);
         }

@@ -12,11 +12,15 @@ import java.util.function.Consumer;
 /**
  * Checks that a transition of the full specification follows {@link DynamicTagStorage}, the small specification (core)
  * of dynamic tag storage. It gets the core's view of the states before and after. Their difference says which core
- * steps are needed: a page that is allocated only afterwards needs {@code allocate}, and so on. The steps are taken on
- * a copy of the first state, always in one order, and must end in the second.
+ * steps are needed: a page that is allocated only afterwards needs {@code allocate}, and so on. The steps are taken in
+ * a fixed order, on a copy of the state before. The result must equal the state after.
+ *
+ * <p>To <em>reserve</em> tag storage for a page is to obtain the block of memory that will hold the page's tags.
  */
 public final class StorageExplainer {
+    /** The state on which the steps are taken. */
     private final DynamicTagStorage core;
+    /** The state after the transition, which the steps must reach. */
     private final DynamicTagStorage goal;
     private final Consumer<String> takenSteps;
 
@@ -52,8 +56,9 @@ public final class StorageExplainer {
         if (op instanceof SoftOffline offline && core.tagsIn().containsKey(offline.page())) {
             takeEach("free", core::free, Set.of(offline.page()));
         }
-        Set<Pfn> ended = minus(core.reserving(), goal.reserving());
-        takeEach("cancelReserve", core::cancelReserve, minus(ended, goal.reserved()));
+        Set<Pfn> noLongerReserving = minus(core.reserving(), goal.reserving());
+        Set<Pfn> cancelled = minus(noLongerReserving, goal.reserved());
+        takeEach("cancelReserve", core::cancelReserve, cancelled);
         takeEach("free", core::free, minus(core.allocated(), goal.allocated()));
         takeEach("allocate", core::allocate, minus(goal.allocated(), core.allocated()));
     }
@@ -70,8 +75,9 @@ public final class StorageExplainer {
     }
 
     /**
-     * Takes the steps that give pages tags. The states do not tell a mapping from a copy into a page that has tag
-     * storage, so both count as {@code mapTagged}. A page is <em>parked</em> if it has tags but no storage yet.
+     * Takes the steps that give pages tags. A page that has tag storage gets tags by being mapped or by being copied
+     * into. Both lead to the same state, so both count as {@code mapTagged}. A page is <em>parked</em> if it has tags
+     * but no storage yet.
      */
     private void giveTags() {
         takeEach("mapTagged", core::mapTagged, minus(goal.tagged(), core.tagged()));

@@ -22,8 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * swap. There is one explainer for each operation with its arguments.
  *
  * <p>The {@link SwapTable} lists the sequences of core steps that the operation may take, by name only. The explainer
- * tries each sequence, with all step arguments that agree with the operation's own, until one leads from the core's
- * view of the state before to its view of the state after. Thread-safe.
+ * tries each sequence, with every choice of arguments that agrees with the operation's arguments. It starts from the
+ * core's view of the state before the operation, and must reach the core's view of the state after it. Thread-safe.
  */
 public final class SwapExplainer {
     /** The sequences of core steps that the operation may take, as lists of step names. */
@@ -32,7 +32,10 @@ public final class SwapExplainer {
     /** The process that the operation names, or null. */
     private final @Nullable MmId mm;
 
-    /** Whether the operation names its address. If not, it acts where the call of its process is. */
+    /**
+     * Whether the operation names its address. If not, it acts within the address range of the call that its process
+     * has in progress.
+     */
     private final boolean hasAddress;
 
     /** The core steps that fit the operation's arguments, by name. */
@@ -93,13 +96,16 @@ public final class SwapExplainer {
      */
     public int explain(TakenStep step, TaggedSwap before, TaggedSwap after) {
         Call call = mm == null ? null : step.call(mm);
-        boolean hasEnded =
+        boolean callHasEnded =
                 mm != null && step.after().alive(mm) && step.after().mm(mm).call() == null;
-        if (mm != null && hasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
+        // A call that has just ended must have reached every PTE in its range.
+        if (mm != null && callHasEnded && !CallRanges.isComplete(call, mm, step.after(), after)) {
             return -1;
         }
         for (int i = 0; i < sequences.size(); i++) {
-            if (leadsTo(before, sequences.get(i), hasAddress ? null : call, after)) {
+            // An operation that names its address is not limited to the range of the call.
+            Call limitingCall = hasAddress ? null : call;
+            if (leadsTo(before, sequences.get(i), limitingCall, after)) {
                 return i;
             }
         }

@@ -20,7 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 
 /**
- * Maps a state of the full specification to one of {@link TaggedSwap}, the small specification (core) of swap with
+ * Maps a state of the full specification to a state of {@link TaggedSwap}, the small specification (core) of swap with
  * memory tags. The core has PTEs, pages with one tag each, the swap cache, dirty bits, the tags saved for each slot,
  * and the tag that each address is expected to read.
  */
@@ -60,8 +60,8 @@ public final class SwapStates {
             }
         });
         for (Address address : core.ptes().keySet()) {
-            core.expected()
-                    .put(address, m.stored(address.mm(), address.va()).tags().get(0));
+            int tagStoredByUser = m.stored(address.mm(), address.va()).tags().get(0);
+            core.expected().put(address, tagStoredByUser);
         }
         m.folios().forEach((page, folio) -> {
             SlotId slot = folio.slot();
@@ -86,7 +86,8 @@ public final class SwapStates {
 
     /** Whether a slot has no swap entries left, and is kept only by a fault that bypasses the swap cache. */
     private static boolean isHeldOnlyByFault(Machine m, SlotId slot) {
-        return m.claimed(slot) && m.users(slot) == 0;
+        boolean isHeldByFault = m.claimed(slot);
+        return isHeldByFault && m.users(slot) == 0;
     }
 
     /**
@@ -97,7 +98,8 @@ public final class SwapStates {
         for (SlotId slot : m.bounds().slotIds()) {
             boolean isAllocated =
                     m.slot(slot).state() == SlotState.IN_USE && m.deviceStateOf(slot) != SwapDeviceState.OFF;
-            if ((core.isInUse(slot) || isHeldOnlyByFault(m, slot)) != isAllocated) {
+            boolean shouldBeAllocated = core.isInUse(slot) || isHeldOnlyByFault(m, slot);
+            if (shouldBeAllocated != isAllocated) {
                 return false;
             }
         }
@@ -109,6 +111,9 @@ public final class SwapStates {
         core.pages().put(page, tagOf(m.page(page)));
     }
 
+    private static boolean hasDirtyPte(Machine m, Pfn page) {
+        return m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0;
+    }
     private static int tagOf(Page page) {
         return page.tagged() ? page.tags().get(0) : TaggedSwap.UNTAGGED;
     }
@@ -119,8 +124,7 @@ public final class SwapStates {
      * as dirty too.
      */
     private static boolean isDirty(Machine m, Pfn page, SlotId slot) {
-        if (m.folio(page).dirty()
-                || m.entries(Pte.Present.class, pte -> pte.dirty() && pte.page().equals(page)) > 0) {
+        if (m.folio(page).dirty() || hasDirtyPte(m, page)) {
             return true;
         }
         return m.mappings(page) == 0 && m.users(slot) == 0;

@@ -9,7 +9,7 @@ import java.util.List;
  * Lists which steps of {@code TaggedSwap}, the small specification (core) of swap, each operation of the full
  * specification may take. The full specification refines the core if each of its transitions, mapped by
  * {@link SwapStates#of}, matches a row of its operation. An operation that fails takes no core step. {@link CallRanges}
- * adds which PTEs the steps of a call must reach.
+ * checks in addition that the steps of a call reach the right PTEs.
  */
 public final class SwapTable {
     /**
@@ -38,8 +38,8 @@ public final class SwapTable {
             row("unuse", "unuse initTags?"),
             row("fork.copy-pte", "fork"),
             row("mremap.move-pte", "mremap"),
-            // The last user of a page in the swap cache frees its slot, or leaves that to reclaim if the page is
-            // locked.
+            // Removing the last mapping of a page in the swap cache frees the page's slot. If the page is locked,
+            // reclaim frees the slot later.
             row("zap mremap.clear", "zap freeSwap?"),
             row("zap mremap.clear", "zap markDirty"),
             row("cow.map", "copyOnWrite freeSwap?"),

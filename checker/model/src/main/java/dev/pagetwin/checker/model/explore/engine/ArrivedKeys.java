@@ -4,7 +4,8 @@ import java.util.BitSet;
 
 /**
  * The keys of the states that have arrived in one partition during one search level. {@link PartitionInbox} uses this
- * set to drop the states that arrive twice, and those that an earlier level has visited.
+ * set to drop the states that arrive twice, and the states that an earlier level has visited. A <em>partition</em> is a
+ * share of all states, chosen by the hash of their keys.
  *
  * <p>The set is an open-addressing hash table with linear probing. A key is one or two longs, and is passed as an array
  * and an offset. Each key gets an <em>arrival number</em>: 0 for the first one added, 1 for the next, and so on.
@@ -42,6 +43,7 @@ final class ArrivedKeys {
      */
     ArrivedKeys(int keyWords, int expected) {
         this.keyWords = keyWords;
+        // Round up to the next higher power of two.
         this.capacity = Math.max(MIN_CAPACITY, Integer.highestOneBit(Math.min(expected, MAX_EXPECTED)) << 1);
         this.slots = new long[capacity * keyWords];
         this.arrivalNumbers = new int[capacity];
@@ -57,14 +59,19 @@ final class ArrivedKeys {
         if (isOccupied(slot)) {
             return false;
         }
-        put(slot, keys, at, ++size);
-        if (2L * size > capacity) {
+        size++;
+        put(slot, keys, at, /* number= */ size);
+        boolean isOverHalfFull = 2L * size > capacity;
+        if (isOverHalfFull) {
             grow();
         }
         return true;
     }
 
-    /** Whether the slot is occupied. The arrival number is read only if the key is zero. */
+    /**
+     * Whether the slot is occupied. A non-zero key proves that. Zero is a valid key too, so for that key the arrival
+     * number decides.
+     */
     private boolean isOccupied(int slot) {
         boolean hasNonZeroKey = keyWords == 1 ? slots[slot] != 0 : (slots[2 * slot] | slots[2 * slot + 1]) != 0;
         return hasNonZeroKey || arrivalNumbers[slot] != 0;
@@ -77,6 +84,7 @@ final class ArrivedKeys {
 
     /** The slot at which probing starts: the low 32 bits of the hash, scaled to the capacity. */
     private static int homeSlot(long hash, int capacity) {
+        // This is hash * capacity / 2^32.
         return (int) ((Integer.toUnsignedLong((int) hash) * capacity) >>> Integer.SIZE);
     }
 
@@ -154,6 +162,7 @@ final class ArrivedKeys {
 
     /** A sorted run of all keys whose arrival number is not in {@code duplicates}. */
     long[] runWithout(BitSet duplicates) {
+        // First add the keys in table order, except for those whose probing has wrapped around.
         long[] run = new long[(size - duplicates.cardinality()) * keyWords];
         int runSize = 0;
         for (int slot = 0; slot < capacity; slot++) {

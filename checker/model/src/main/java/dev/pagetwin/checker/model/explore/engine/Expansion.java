@@ -11,8 +11,8 @@ import java.util.Arrays;
  * {@link SliceWork} sends to the slices that own them.
  *
  * <p>A state's <em>key</em> identifies it, and its <em>payload</em> is its full encoding. A successor's <em>origin</em>
- * says how it was reached: from which state of the chunk, by which action, and with which <em>ordinal</em>, the index
- * of the transition among those of that state.
+ * says how it was reached: from which state of the chunk, by which action (the number of an operation), and with which
+ * <em>ordinal</em>. The ordinal numbers the transitions of one state: 0, 1, 2 and so on.
  */
 final class Expansion implements Sink {
     /** The number of entries in {@link #recentKeys}; a power of two. */
@@ -86,7 +86,7 @@ final class Expansion implements Sink {
 
     /** Puts the initial states into the batch, and counts nothing. */
     void initial(Successors batch) {
-        begin(batch, 0);
+        begin(batch, /* firstParent= */ 0);
         expander.initial(this);
         finish();
         tally.clear();
@@ -180,7 +180,8 @@ final class Expansion implements Sink {
         int successorOrdinal = nextOrdinal++;
         countTransition(action);
         long hash = keyWords == 1 ? Hash.of(lo) : Hash.of(hi, lo);
-        if (isRecent((int) hash & (RECENT_SLOTS - 1), hi, lo)) {
+        int slot = (int) hash & (RECENT_SLOTS - 1);
+        if (checkAndStoreRecent(slot, hi, lo)) {
             return;
         }
         int index = successorCount;
@@ -195,6 +196,7 @@ final class Expansion implements Sink {
         }
         origins[index] = Successors.origin(parent, successorOrdinal, action);
         if (payloadWords != 0) {
+            // carry() copies the payload into the batch, and returns its offset there.
             payloadOffsets[index] = batchInProgress.carry(words, from, length, payloadWords == Model.VARIABLE);
         }
         countByPartition[Hash.partition(hash, partitionBits)]++;
@@ -205,7 +207,7 @@ final class Expansion implements Sink {
      * Whether the cache slot holds this key already. Stores the key there in any case. Zero marks an empty slot, so a
      * zero key never counts as recent.
      */
-    private boolean isRecent(int slot, long hi, long lo) {
+    private boolean checkAndStoreRecent(int slot, long hi, long lo) {
         if (keyWords == 1) {
             boolean same = recentKeys[slot] == lo && lo != 0;
             recentKeys[slot] = lo;
@@ -217,7 +219,7 @@ final class Expansion implements Sink {
         return same;
     }
 
-    /** Counts the action as taken and, the first time in a state, as enabled. */
+    /** Counts the action as taken. Also counts it as enabled, but only once per state. */
     private void countTransition(int action) {
         tally.taken[action]++;
         if (lastCountedState[action] != stateSerial) {
@@ -228,7 +230,7 @@ final class Expansion implements Sink {
 
     /** Enlarges the arrays of successors by half. */
     private void grow() {
-        int size = origins.length + (origins.length >> 1);
+        int size = origins.length + origins.length / 2;
         keys = Arrays.copyOf(keys, size * keyWords);
         origins = Arrays.copyOf(origins, size);
         if (payloadOffsets.length > 0) {

@@ -16,6 +16,10 @@ final class Links {
     /** The low bits of a position, which hold the index. The partition is above them. */
     private static final int INDEX_BITS = 40;
 
+    // Each byte of a varint holds seven bits of the value, and a bit that says whether another byte follows.
+    private static final int VALUE_BITS = 7;
+    private static final long VALUE_MASK = 0x7F;
+    private static final int CONTINUATION_BIT = 0x80;
     private byte[] bytes;
     private int used;
     private long lastParent;
@@ -59,9 +63,9 @@ final class Links {
     /** Appends a number with 7 bits per byte, lowest first. The top bit of a byte says that another follows. */
     private void putVarint(long value) {
         long rest = value;
-        while (rest >>> 7 != 0) {
-            bytes[used++] = (byte) (rest | 0x80);
-            rest >>>= 7;
+        while (rest >>> VALUE_BITS != 0) {
+            bytes[used++] = (byte) (rest | CONTINUATION_BIT);
+            rest >>>= VALUE_BITS;
         }
         bytes[used++] = (byte) rest;
     }
@@ -105,10 +109,11 @@ final class Links {
 
         private long readVarint() {
             long value = 0;
-            for (int shift = 0; ; shift += 7) {
+            for (int shift = 0; ; shift += VALUE_BITS) {
                 byte b = bytes[at++];
-                value |= (b & 0x7FL) << shift;
-                if (b >= 0) {
+                value |= (b & VALUE_MASK) << shift;
+                boolean isLastByte = (b & CONTINUATION_BIT) == 0;
+                if (isLastByte) {
                     return value;
                 }
             }

@@ -8,7 +8,8 @@ import java.util.BitSet;
  * are the partition's next frontier.
  *
  * <p>For each state the inbox stores a <em>header</em>: its key, the position of its parent, and its origin (see
- * {@link Successors#origin}). The payloads, the encoded states, are stored apart in the same order.
+ * {@link Successors#origin}). The payloads (the encoded states) are stored separately, in the same order. Both are kept
+ * in a {@link Spool}, an append-only list of records.
  */
 final class PartitionInbox {
     /** The size of a frontier chunk in words. Larger chunks need fewer messages, but more memory. */
@@ -65,6 +66,8 @@ final class PartitionInbox {
      */
     Spool takeUnvisited(Slice before, Slice next, int partitionIndex) {
         long[][] visitedRuns = before.visitedRuns[partitionIndex];
+        // The visited keys are kept in sorted arrays, called runs. Find the arrivals that are among them, and add the
+        // other arrivals as a new run.
         BitSet visited = arrivals.in(visitedRuns);
         next.visitedRuns[partitionIndex] = SortedRuns.with(visitedRuns, arrivals.runWithout(visited), keyWords);
 

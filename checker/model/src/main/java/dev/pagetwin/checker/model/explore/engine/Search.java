@@ -24,7 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  */
 public final class Search {
-    /** The same number of partitions as on Spark, so that both choose the same one of several shortest traces. */
+    /**
+     * The same number of partitions as on Spark, so that both engines report the same trace if several are shortest.
+     */
     static final int PARTITIONS = 64;
 
     private static final long REPORT_INTERVAL_NANOS = 200_000_000;
@@ -70,12 +72,14 @@ public final class Search {
                 expandLevel(pool);
                 String reason = stopReason;
                 if (reason != null && !violated) {
+                    // The search ends early. A state that cannot make progress is still reported, if one was found.
                     return coordinator.stallOr(coordinator.incomplete(reason), this::origin);
                 }
                 acceptLevel(pool);
             }
             return coordinator.outcome(this::origin);
         } catch (OutOfMemoryError e) {
+            // Free the states, so that there is memory to build the result.
             threads.clear();
             return coordinator.incomplete(outOfMemory());
         }
@@ -87,7 +91,8 @@ public final class Search {
         }
         pool.run(this::expand);
         if (violated) {
-            // Threads may have stopped at a limit. Only the whole level shows that a trace is a shortest one.
+            // Some threads may have stopped at a limit before the violation was found. Let them finish, because the
+            // shortest trace is chosen among the violations of the whole level.
             pool.run(this::expand);
         }
     }
@@ -100,6 +105,7 @@ public final class Search {
             if (thread.work.foundViolation()) {
                 violated = true;
             }
+            // Only thread 0 reports progress.
             if (number == 0 && System.nanoTime() - lastReport > REPORT_INTERVAL_NANOS) {
                 lastReport = System.nanoTime();
                 coordinator.report(bytes.get());
@@ -153,7 +159,7 @@ public final class Search {
         private final Queue<ShuffleMessage> inbox =
                 new PriorityBlockingQueue<>(PARTITIONS, Comparator.comparingLong(ShuffleMessage::address));
 
-        /** The parent links of every level so far, since a slice holds only those of its frontier. */
+        /** The parent links of every level so far, since a slice holds only the links of its frontier. */
         private final List<byte[][]> linksByLevel = new ArrayList<>();
 
         /** The messages still to be sent. Advancing this iterator does the expansion. */
@@ -176,8 +182,8 @@ public final class Search {
                 olderLinkBytes += links.length;
             }
             // Removing each message frees it while the next frontier grows.
-            slice = work.accept(
-                    slice, Stream.generate(inbox::remove).limit(inbox.size()).iterator());
+            Iterator<ShuffleMessage> drainInbox = Stream.generate(inbox::remove).limit(inbox.size()).iterator();
+            slice = work.accept(slice, drainInbox);
             linksByLevel.add(slice.links());
         }
     }

@@ -15,9 +15,10 @@ package dev.pagetwin.checker.model.explore.engine;
  *       level d starts.
  * </ol>
  *
- * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #fits} checks. An earlier
- * attempt at the same level may have lost its output, and a higher level means that Spark is recomputing a lost one. An
- * empty cache is always safe. A cache belongs to one search, one slice and one attempt at a time.
+ * <p>So the cache may be reused only if all its keys were sent at lower levels, which {@link #fits} checks. Keys sent
+ * at the same level are unsafe, because the earlier attempt may have lost its output. Keys sent at a higher level are
+ * unsafe too; they occur when Spark goes back to recompute a lost level. An empty cache is always safe. A cache belongs
+ * to one search, one slice and one attempt at a time.
  */
 public final class SentKeys {
     private static final int MIN_SLOT_BITS = 4;
@@ -57,10 +58,11 @@ public final class SentKeys {
     static int mostBits(int slices, int keyWords, int partitions) {
         long words = Math.min(MAX_WORDS, Runtime.getRuntime().maxMemory() / Long.BYTES / HEAP_DIVISOR / slices);
         long slotsPerPartition = Math.max(1, words / keyWords / partitions);
+        // Log2, rounded down.
         return Long.numberOfTrailingZeros(Long.highestOneBit(slotsPerPartition));
     }
 
-    /** The slice whose successors it holds. */
+    /** The number of the slice that this cache belongs to. */
     public int slice() {
         return slice;
     }
@@ -95,8 +97,8 @@ public final class SentKeys {
     }
 
     /**
-     * Moves those successors in [from, end) whose keys are not cached down to index {@code to}, and caches their keys.
-     * Returns the index after the last one moved.
+     * Compacts the successors in [from, end). Each successor whose key is not cached is moved down, starting at index
+     * {@code to}, and its key is cached. Returns the index after the last moved successor.
      */
     private int keepUnsent(Successors successors, int partition, int from, int end, int to) {
         int next = keyWords == 1
@@ -134,6 +136,7 @@ public final class SentKeys {
             long hi = keys[2 * i];
             long lo = keys[2 * i + 1];
             int slot = 2 * (firstSlot | ((int) Hash.of(hi, lo) & mask));
+            // As above, a zero key is never dropped.
             if (table[slot] != hi || table[slot + 1] != lo || (hi | lo) == 0) {
                 table[slot] = hi;
                 table[slot + 1] = lo;
@@ -159,8 +162,10 @@ public final class SentKeys {
             int oldBits = slotBits++;
             slots = new long[(partitions << slotBits) * keyWords];
             for (int i = 0; i < old.length / keyWords; i++) {
+                // The slot is given by the low slotBits bits of the hash.
                 int slotInPartition = (int) Hash.at(old, i * keyWords, keyWords) & ((1 << slotBits) - 1);
-                // Skip empty slots, whose zero key hashes to 0. Losing a real key that does so too is harmless.
+                // Skip empty slots, whose zero key hashes to 0. A real key that hashes to slot 0 is lost too, which
+                // only means that it may be sent again.
                 if (slotInPartition != 0) {
                     int partition = i >>> oldBits;
                     int slot = (partition << slotBits) | slotInPartition;

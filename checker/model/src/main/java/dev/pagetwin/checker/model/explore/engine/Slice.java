@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
  * thread or Spark task owns a slice.
  *
  * <p>A slice holds the keys of all its visited states, its part of the frontier (the states to expand next), the links
- * from those to their parents, and statistics. {@link SliceWork} fills it, and it does not change afterwards. It
- * depends only on the previous slice and the messages received, so Spark can recompute a lost one.
+ * from the frontier's states to their parents, and statistics. {@link SliceWork} fills it, and it does not change
+ * afterwards. It depends only on the previous slice and the messages received, so Spark can recompute a lost one.
  */
 public final class Slice implements Serializable {
     private static final long serialVersionUID = 1;
@@ -63,7 +63,7 @@ public final class Slice implements Serializable {
         this.newStatesByAction = new long[actions];
     }
 
-    /** Memory use in bytes. */
+    /** The memory that the keys, the frontier and the links take, in bytes. */
     long bytes() {
         long bytes = 0;
         for (long[][] partitionRuns : visitedRuns) {
@@ -86,8 +86,9 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * Splits this slice into {@code factor} smaller ones, for a search that goes on with that many times more slices.
-     * The parts get the visited keys and the frontier, but no statistics or links, since those are recorded already.
+     * Splits this slice into {@code factor} smaller ones, so that the search can continue with more slices.
+     * The parts get the visited keys and the frontier, but no statistics or links, since the search has recorded these
+     * already.
      *
      * @param factor a divisor of the number of this slice's partitions
      */
@@ -142,8 +143,8 @@ public final class Slice implements Serializable {
     }
 
     /**
-     * The slice that owns a partition, if the partitions are spread evenly over so many slices. The inverse of
-     * {@link #first}.
+     * The slice that owns a partition, if {@code partitions} partitions are spread evenly over {@code slices} slices.
+     * The inverse of {@link #first}.
      */
     static int of(int partition, int slices, int partitions) {
         return (int) (((long) partition * slices + slices - 1) / partitions);
@@ -164,7 +165,7 @@ public final class Slice implements Serializable {
         int partition = Links.partition(position);
         int firstOfSlice = first(of(partition, slices, partitions), slices, partitions);
         Links.Reader reader = Links.of(links[partition - firstOfSlice]).reader();
-        // The links are delta-encoded, so read all up to the wanted one.
+        // The links are delta-encoded, so all earlier links must be read first.
         for (long i = Links.index(position); i >= 0; i--) {
             reader.next();
         }

@@ -51,7 +51,7 @@ public final class SliceWork {
     private final Successors successors;
 
     /**
-     * @param partitions a power of two; breaks ties between traces of equal length
+     * @param partitions a power of two; affects which trace is reported if several are shortest
      * @param slices at most {@code partitions}; does not affect the result
      * @throws IllegalArgumentException if {@code slices} is not 1 to {@code partitions}
      */
@@ -103,6 +103,7 @@ public final class SliceWork {
 
     /** Whether the running expansion has met a violation. */
     boolean foundViolation() {
+        // A violating state stops the expansion. A violating transition does not, so it is tested separately.
         return violations.isStopped() || Violations.isSome(violations.step());
     }
 
@@ -158,12 +159,14 @@ public final class SliceWork {
     /** Packs the successors into one message per destination slice. */
     private void packMessages(Deque<ShuffleMessage> ready) {
         for (int slice = 0; slice < slices; slice++) {
-            // The successors are sorted by partition, so those of one slice are adjacent.
+            // The successors are sorted by partition, so all successors for one slice are adjacent.
             int from = successors.start(Slice.first(slice, slices, partitions));
             int end = successors.start(Slice.first(slice + 1, slices, partitions));
             if (from < end) {
                 long[] words = SuccessorMessage.encode(successors, from, end, keyWords, payloadWords);
-                ready.add(new ShuffleMessage(ShuffleMessage.address(slice, successors.first()), words));
+                // The position of the chunk's first state serves as the sequence number.
+                long address = ShuffleMessage.address(slice, successors.first());
+                ready.add(new ShuffleMessage(address, words));
             }
         }
     }
@@ -188,7 +191,8 @@ public final class SliceWork {
         long bufferedWords = 0;
         while (messages.hasNext()) {
             ShuffleMessage message = messages.next();
-            if (ShuffleMessage.place(message.address()) == ShuffleMessage.LAST) {
+            long sequenceNumber = ShuffleMessage.place(message.address());
+            if (sequenceNumber == ShuffleMessage.LAST) {
                 // This is the slice's message to itself, with the statistics of its expansion.
                 next.report = message.words();
                 continue;
@@ -203,14 +207,14 @@ public final class SliceWork {
         deliver(buffered, inboxes, firstPartition);
     }
 
-    /** Makes the states in the inboxes that were not visited before the frontier of {@code next}. */
+    /** Builds the frontier of {@code next} from the unvisited states in the inboxes. */
     private void buildFrontier(PartitionInbox[] inboxes, Slice before, Slice next) {
         Frontier frontier = new Frontier();
         for (int partitionIndex = 0; partitionIndex < inboxes.length; partitionIndex++) {
             Spool unvisited = inboxes[partitionIndex].takeUnvisited(before, next, partitionIndex);
             frontier.add(before.firstPartition + partitionIndex, unvisited);
             // Free the inbox early: it may be large.
-            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, 0);
+            inboxes[partitionIndex] = new PartitionInbox(keyWords, payloadWords, /* expectedStates= */ 0);
         }
         frontier.storeIn(next);
     }

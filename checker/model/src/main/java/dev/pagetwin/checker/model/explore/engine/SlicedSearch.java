@@ -9,7 +9,10 @@ import java.util.Locale;
  * is violated.
  *
  * <p>A violation of safety, by a state or by a transition, ends the search after its level. A <em>stall</em>, a state
- * that violates a progress property, does not: it is the result only if no other violation is found.
+ * that violates a progress property, does not end the search. A stall is reported only if no safety violation is found.
+ *
+ * <p>{@link Violations} gives the position of the first violation of each kind, and {@code Violations.isSome} tells
+ * whether there is one.
  */
 public final class SlicedSearch {
     private final Model model;
@@ -117,26 +120,27 @@ public final class SlicedSearch {
         if (Violations.isSome(violations.state()) || Violations.isSome(violations.step())) {
             return violated(new Tracer(model, origins).violation(violations, expandedLevel));
         }
+        // If states remain, the search has stopped at its limit on the number of states.
         if (hasFrontier) {
             return stallOr(incomplete(String.format(Locale.ROOT, "more than %,d states", model.maxStates())), origins);
         }
-        return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, null, null), origins);
+        return stallOr(SearchResult.of(model, totals, SearchResult.Status.EXHAUSTED, /* violation= */ null, /* reason= */ null), origins);
     }
 
     /**
-     * Returns the first stall as a violation, if a finished level has one, and else the given result. A stall counts
-     * even if the search is incomplete.
+     * If a finished level contains a stall, returns the first stall as a violation. Otherwise returns the given result.
+     * A stall counts even if the search is incomplete.
      */
     SearchResult stallOr(SearchResult otherwise, Origins origins) {
         return stallLevel < 0 ? otherwise : violated(new Tracer(model, origins).stall(stallLevel, stallPosition));
     }
 
     private SearchResult violated(SearchResult.Violation violation) {
-        return SearchResult.of(model, totals, SearchResult.Status.VIOLATED, violation, null);
+        return SearchResult.of(model, totals, SearchResult.Status.VIOLATED, violation, /* reason= */ null);
     }
 
     /** The result of a search that ends early, with the counts of its finished levels. */
     SearchResult incomplete(String reason) {
-        return SearchResult.of(model, totals, SearchResult.Status.INCOMPLETE, null, reason);
+        return SearchResult.of(model, totals, SearchResult.Status.INCOMPLETE, /* violation= */ null, reason);
     }
 }

@@ -10,7 +10,8 @@ import java.util.Arrays;
  * kept in parallel arrays, sorted by hash partition and then by the order of discovery.
  *
  * <p>An <em>origin</em> says where a successor came from. From the top bit down, this long holds the parent's index in
- * the chunk, the successor's ordinal among those of the parent (24 bits), and the action (12 bits).
+ * the chunk, the successor's ordinal (0 for the parent's first transition, and so on) in 24 bits, and the action in 12
+ * bits.
  */
 final class Successors {
     private static final int ACTION_BITS = 12;
@@ -102,7 +103,8 @@ final class Successors {
     int carry(long[] words, int from, int length, boolean withLength) {
         int need = payloadUsed + length + 1;
         if (need > payload.length) {
-            payload = Arrays.copyOf(payload, Math.max(need, payload.length + (payload.length >> 1) + 256));
+            int grownLength = payload.length + payload.length / 2 + 256;
+            payload = Arrays.copyOf(payload, Math.max(need, grownLength));
         }
         int at = payloadUsed;
         if (withLength) {
@@ -122,9 +124,10 @@ final class Successors {
      */
     void fill(
             long[] foundKeys, long[] foundOrigins, int[] foundOffsets, int count, int[] histogram, int partitionBits) {
-        int[] nextIndexByPartition = starts(histogram);
+        int[] nextIndexByPartition = computeStarts(histogram);
         if (origins.length < count) {
-            int room = count + (count >> 3);
+            // Leave some room for a slightly larger batch.
+            int room = count + count / 8;
             keys = new long[room * keyWords];
             origins = new long[room];
             if (hasPayloads) {
@@ -132,7 +135,8 @@ final class Successors {
             }
         }
         for (int i = 0; i < count; i++) {
-            int to = nextIndexByPartition[Hash.partition(Hash.at(foundKeys, i * keyWords, keyWords), partitionBits)]++;
+            int partition = Hash.partition(Hash.at(foundKeys, i * keyWords, keyWords), partitionBits);
+            int to = nextIndexByPartition[partition]++;
             origins[to] = foundOrigins[i];
             if (keyWords == 1) {
                 keys[to] = foundKeys[i];
@@ -147,7 +151,7 @@ final class Successors {
     }
 
     /** Computes where each partition starts, and returns a copy of these indices. */
-    private int[] starts(int[] histogram) {
+    private int[] computeStarts(int[] histogram) {
         if (starts.length != histogram.length + 1) {
             starts = new int[histogram.length + 1];
         }
