@@ -315,7 +315,7 @@ final class BaseInquiry {
      */
     private Judgement tryNearbyPrograms() {
         if (finding.failure().kind() == Failure.Kind.BROKEN_PROMISE) {
-            // A broken promise is a system call that does not behave as documented. That call runs in a thread and on a
+            // A promise is a guarantee of the kernel's ABI. The call that tests it runs in a thread and on a
             // page of its own, so no other call can change its result.
             return new New(finding, /* baseCleared= */ !timingHarmsBase);
         }

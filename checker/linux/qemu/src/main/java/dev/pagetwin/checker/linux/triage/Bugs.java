@@ -113,8 +113,8 @@ public final class Bugs {
      * Whether a failure deserves its own triage, although new bugs with its title exist. Two things must hold. First,
      * none of those bugs covers the failure: each needs a prerequisite (a feature) that the failing program does not
      * use. Second, merging could hide a real bug. That is so if a baseline file accepts all those bugs or is likely to.
-     * It is also so if the program tests a {@link Promise}, a documented behaviour of a system call, since each of its
-     * cases can be a separate bug.
+     * It is also so if the program tests a {@link Promise}, a guarantee of the kernel's ABI, since each test case of a
+     * promise can be a separate bug.
      */
     private boolean mayBeAnotherBug(Finding raw, List<Bug> sameTitle) {
         boolean mayBeAccepted = sameTitle.stream()

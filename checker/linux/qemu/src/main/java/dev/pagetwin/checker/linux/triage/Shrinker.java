@@ -32,15 +32,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shrinks a failing program by delta debugging: it tries an edit, runs the result, and keeps the edit if the kernel
- * still has the same failure. {@link #smallest} lists the edits in their order. Coarse ones come first, such as
- * dropping all calls on other pages. Then it drops steps and simplifies arguments for as long as the program gets
- * smaller.
+ * still has the same failure. {@link #smallest} lists the edits in their order. Coarse edits come first, such as
+ * dropping all calls on other pages. Then the shrinker drops steps and simplifies arguments for as long as the program
+ * gets smaller.
  *
- * <p>A failure may need <i>earlier</i> programs, which run before the failing one in the same boot. Those are shrunk
- * too. A <i>step</i> is one call, or calls that race. An <i>injection</i> makes the n-th allocation of a call fail. A
- * program's <i>setup</i> holds its settings, such as the swap device. A {@link Finding} is a failure with its programs,
- * and a <i>candidate</i> is an edited finding. After an edit, {@link Program#defined} drops the calls that the
- * specification no longer defines.
+ * <p>A failure may need <i>earlier</i> programs, which run before the failing program in the same boot. The earlier
+ * programs are shrunk too. A <i>step</i> is one call, or calls that race. An <i>injection</i> makes the n-th allocation
+ * of a call fail. A program's <i>setup</i> holds its settings, such as the swap device. A {@link Finding} is a failure
+ * with its programs, and a <i>candidate</i> is an edited finding. After an edit, {@link Program#defined} drops the
+ * calls that the specification no longer defines.
  *
  * <p>Budgets are in the unit of {@link Runner#cost()}.
  */
@@ -57,7 +57,10 @@ public final class Shrinker {
      */
     private static final long BUDGET_IF_STALL = 12_000;
 
-    /** If an edit makes a race miss, a program with fewer calls than this is tried again with {@link #RACE_SHIFTS}. */
+    /**
+     * An edit can change the timing, so that a race no longer fails. A program with fewer calls than this is then tried
+     * again with each of {@link #RACE_SHIFTS}.
+     */
     private static final int MAX_RETIMED_CALLS = 40;
 
     /** How far an edit tends to move the window of a race, in instructions. */
@@ -66,12 +69,15 @@ public final class Shrinker {
     /** Only a program with more steps than this is worth {@link #dropWholeCallTypes}. */
     private static final int MANY_STEPS = 24;
 
-    /** The arguments that say where or when a call acts. Resetting one gives another call, not a simpler one. */
+    /**
+     * The arguments that say where or when a call acts. Resetting them would change the call's meaning, and not
+     * simplify it.
+     */
     private static final Set<Arg> WHERE_AND_WHEN = Set.of(Arg.DELAY, Arg.VA, Arg.TO, Arg.CHILD);
 
     private final Runner runner;
 
-    /** The features of the kernel. A candidate that needs another one is not run. */
+    /** The features of the kernel. A candidate that needs a missing feature is not run. */
     private final Capabilities kernel;
 
     private final Stop stop;
@@ -129,13 +135,17 @@ public final class Shrinker {
             Predicate<Finding> looksKnown) {
         int readings = start.leakReadingsNeededOn(runner);
         Function<Finding, @Nullable Finding> runCandidate = candidate -> {
+            // in() returns the finding if the run has shown its failure again, and else null.
             Finding found = candidate.in(candidate.runOn(runner, readings));
             return found != null && wanted.test(found) ? found : null;
         };
         return new Shrinker(runner, kernel, stop, start, runCandidate, looksKnown).smallest(start);
     }
 
-    /** Shrinks with the caller's own test. That runs a candidate, and returns the failure that it shows, or null. */
+    /**
+     * Shrinks with the caller's own test. {@code runCandidate} runs a candidate, and returns the candidate's failure,
+     * or null if it passes.
+     */
     static Finding shrink(
             Runner runner,
             Capabilities kernel,
@@ -150,7 +160,8 @@ public final class Shrinker {
         cutAfterFailure();
         dropEarlierPrograms();
         dropSlowCalls();
-        // This comes before calls are dropped. Otherwise only an old bug on an error path might be left.
+        // Try without races and injections before dropping calls. Otherwise the program might shrink to an injection
+        // that triggers an unrelated, old bug on an error path.
         attempt(mapSetupAndCalls(Shrinker::withoutRaceAndInjection));
         dropOtherPages();
         cutAfterCause();
@@ -167,7 +178,7 @@ public final class Shrinker {
         } while (size() < sizeBefore);
         resetSettings();
         // The candidates had only a short leak check, in which a cache that still fills looks like a leak. Return the
-        // smallest one that also fails the full check.
+        // smallest candidate that also fails the full check. A stall is not run again, since that is slow.
         for (Finding candidate : failingCandidates) {
             Finding confirmed = isStall() ? candidate : candidate.repeatedOn(runner);
             if (confirmed != null) {
@@ -187,8 +198,8 @@ public final class Shrinker {
     }
 
     /**
-     * The number of calls in all programs. An earlier program counts one more, so that dropping an empty one is
-     * progress.
+     * The number of calls in all programs. Each earlier program counts as one extra call, so that dropping an empty
+     * program also reduces the size.
      */
     private int size() {
         return earlier.stream().mapToInt(before -> 1 + before.calls().size()).sum()
@@ -211,6 +222,7 @@ public final class Shrinker {
     private boolean attemptIgnoringBudget(List<Program> before, Program edited) {
         Finding candidate = new Finding(before, edited.defined(), failure);
         boolean unchanged = before.equals(earlier) && candidate.program().equals(program);
+        // tried.add() is false for a candidate that has run before.
         if (unchanged || !canRun(candidate) || !tried.add(candidate.programs())) {
             return false;
         }
@@ -238,6 +250,7 @@ public final class Shrinker {
     private boolean canRun(Finding candidate) {
         Program last = candidate.program();
         Call boot = Runner.bootSettings(last.setup());
+        // lacks() names a missing feature, and so is null if the kernel can run the program.
         return !last.calls().isEmpty()
                 && kernel.lacks(last) == null
                 && candidate.earlier().stream()
@@ -270,7 +283,7 @@ public final class Shrinker {
         return false;
     }
 
-    /** Runs a candidate, and makes it the current case if it has the same failure. Returns whether it has. */
+    /** Runs a candidate, and makes it the current case if it has the same failure. Returns whether it was adopted. */
     private boolean adoptIfFailing(Finding candidate) {
         Finding found = runCandidate.apply(candidate);
         if (found == null || !wrongErrorCode(found.failure()).equals(wrongErrorCode(failure))) {
@@ -305,7 +318,8 @@ public final class Shrinker {
 
     /** Tries to do without the earlier programs: without all of them, and then without each. */
     private void dropEarlierPrograms() {
-        // A failure that names no call, such as a leak, may come from any of the programs. Try each as the last one.
+        // A failure that names no call, such as a leak, may come from any of the programs. Try each earlier program as
+        // the failing program, without the programs after it.
         for (int i = 0; !failureNamesCall() && i < earlier.size(); i++) {
             attempt(earlier.subList(0, i), earlier.get(i));
         }
@@ -344,7 +358,7 @@ public final class Shrinker {
         }
     }
 
-    /** Drops the calls after the failing one. */
+    /** Drops the calls after the failing call. */
     private void cutAfterFailure() {
         if (failureNamesCall()) {
             attempt(ProgramSlice.through(program, failure.call()));
@@ -370,7 +384,8 @@ public final class Shrinker {
     }
 
     /**
-     * Drops the calls that cannot have affected the page with the wrong value, or else the pages of the failing call.
+     * Keeps only the calls that may have affected the failing pages. These are the page with the wrong value or, if the
+     * failure has no wrong value, all pages of the failing call.
      */
     private void dropOtherPages() {
         Violation.Mismatch mismatch = failure.mismatch();
@@ -381,8 +396,9 @@ public final class Shrinker {
     }
 
     /**
-     * Removes the needless races and injected failures from the calls in a range of indices, since they tie steps
-     * together and shift the timing. If the failure needs one of them, tries each half of the range.
+     * Removes the needless races and injected failures from the calls in a range of indices, since racing calls can
+     * only be dropped together, and both shift the timing. If the program then passes, each half of the range is tried
+     * separately.
      */
     private void dropRacesAndInjections(int from, int to) {
         List<Call> calls = new ArrayList<>(program.calls());
@@ -405,7 +421,10 @@ public final class Shrinker {
         return reset(reset(call, Arg.RACE), Arg.FAIL_NTH);
     }
 
-    /** Drops the slow calls early. One of them would cost as much as all others together, in each later attempt. */
+    /**
+     * Drops the slow calls early. A single slow call would cost as much as all other calls together, in each later
+     * attempt.
+     */
     private void dropSlowCalls() {
         List<Step> steps = new ArrayList<>(program.steps());
         steps.removeIf(step -> step.calls().stream()
@@ -432,7 +451,7 @@ public final class Shrinker {
 
     /**
      * Drops chunks of consecutive steps: halves of the program first, then quarters, and so on down to single steps.
-     * {@code current} gives the program as it is now, and {@code tryShorter} runs a shorter one and adopts it if it
+     * {@code current} gives the program as it is now, and {@code tryShorter} runs a shorter program and adopts it if it
      * fails.
      */
     private void dropSteps(Supplier<Program> current, Predicate<Program> tryShorter) {
@@ -492,7 +511,8 @@ public final class Shrinker {
     }
 
     /**
-     * Whether a call is a kind of reclaim, which the table of calls shows by naming plain reclaim as its simpler form.
+     * Whether a call is a kind of reclaim. The {@link CallTable} names a simpler type for each type of call, and for
+     * all kinds of reclaim that type is {@code RECLAIM}.
      */
     private static boolean isReclaim(Call call) {
         return CallTable.row(call.type()).simpler() == CallType.RECLAIM;
@@ -500,7 +520,7 @@ public final class Shrinker {
 
     /**
      * Resets one argument at a time, in all calls together. The number of pages is left to {@link #trimAddressSpace},
-     * and a delay goes only with its race or signal.
+     * and a delay is reset only together with its race or signal.
      */
     private void resetArguments() {
         for (Arg arg : Arg.values()) {
@@ -551,7 +571,9 @@ public final class Shrinker {
         }));
     }
 
-    /** Replaces each call by a simpler variant, from the last call backwards, for as long as one still fails. */
+    /**
+     * Replaces each call by a simpler variant, from the last call backwards, for as long as some variant still fails.
+     */
     private void simplifyEachCall() {
         for (int i = program.calls().size() - 1; i >= 0; i--) {
             boolean hasShrunk = true;
@@ -595,8 +617,9 @@ public final class Shrinker {
      */
     private static Call reset(Call call, Arg arg) {
         boolean isStoredValue = arg == Arg.DATA || arg == Arg.TAG;
-        Call plain = call.with(arg, isStoredValue ? Math.min(1, call.get(arg)) : arg.min());
-        return plain.has(Arg.RACE) || plain.has(Arg.KILL) ? plain : plain.with(Arg.DELAY, 0);
+        Call simpler = call.with(arg, isStoredValue ? Math.min(1, call.get(arg)) : arg.min());
+        boolean needsDelay = simpler.has(Arg.RACE) || simpler.has(Arg.KILL);
+        return needsDelay ? simpler : simpler.with(Arg.DELAY, 0);
     }
 
     /** Returns the program with a change applied to its setup and to each call. */

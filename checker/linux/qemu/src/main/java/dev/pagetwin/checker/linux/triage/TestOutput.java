@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * The result of a user's program: its top-level KTAP lines, and how it ended. The format is that of the kernel's
  * {@code Documentation/dev-tools/ktap.rst}.
  *
- * @param cases the result lines, by their number. Names will not do: they repeat, and change with the result.
+ * @param cases the result lines, by their number. Names cannot serve as keys: they repeat, and change with the result.
  * @param ending what is wrong apart from the cases, such as {@code was killed by SIGBUS}; else empty
  * @param skipped whether the whole program skipped itself
  */
@@ -26,7 +26,10 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
     /** The plan line, such as {@code 1..7}. Group 1 is the number of cases that the program intends to run. */
     private static final Pattern PLAN = Pattern.compile("1\\.\\.(\\d{1,9})\\b.*");
 
-    /** The wait status of a program that exits with {@code KSFT_SKIP}, which is 4. */
+    /**
+     * The wait status of a program that exits with {@code KSFT_SKIP}, which is 4. The exit code is the second byte of a
+     * wait status.
+     */
     private static final int SKIP_STATUS = 4 << Byte.SIZE;
 
     /** The bits of a wait status that hold the signal. */
@@ -54,8 +57,8 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             Matcher planned = PLAN.matcher(line);
             if (result.matches() && isResultLine(line, result.group(2) != null, plan != NO_PLAN)) {
                 String number = result.group(2);
-                // A child process repeats its parent's numbers. The later line counts, unless the earlier one has
-                // failed.
+                // A child process repeats its parent's numbers. The later line replaces the earlier line, unless that
+                // reports a failure.
                 cases.merge(
                         number == null ? cases.size() + 1 : Integer.parseInt(number),
                         new Case(reported(line), line),
@@ -67,13 +70,14 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             }
         }
         long status = run.waitStatus();
+        // The plan "1..0" is KTAP's way to skip a whole test.
         boolean skipped = status == SKIP_STATUS || plan == 0;
         return new TestOutput(cases, ending(status, cases.values(), plan, bailedOut), skipped);
     }
 
     /**
-     * Tells a result from prose that happens to start with "ok". Without a number or a plan, it must have a strict
-     * form.
+     * Tells a result from prose that happens to start with "ok". If there is neither a number nor a plan, the line must
+     * start with "not" or "ok -", or be just "ok".
      */
     private static boolean isResultLine(String line, boolean hasNumber, boolean hasPlan) {
         return hasNumber || hasPlan || line.matches("not.*|ok( -.*)?");
@@ -93,7 +97,8 @@ public record TestOutput(SortedMap<Integer, Case> cases, String ending, boolean 
             // The kernel has failed before the program could end.
             return "";
         }
-        if ((status & SIGNAL_MASK) != 0) {
+        boolean wasKilledBySignal = (status & SIGNAL_MASK) != 0;
+        if (wasKilledBySignal) {
             return Signals.ending(status);
         }
         if (cases.size() < plan && status != SKIP_STATUS) {

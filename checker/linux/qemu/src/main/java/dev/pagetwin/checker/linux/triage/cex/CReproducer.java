@@ -46,7 +46,7 @@ import java.util.stream.Stream;
  * tables replace what the host normally does: they list the calls, the values to check and the leak counters to watch.
  *
  * <p>Such a program cannot see every failure, since it has no view of page tables or TLBs. A <i>blind spot</i> is a
- * clause that says why it may miss one. The reproducer then reports SKIP instead of a pass.
+ * clause that says why the reproducer may miss a certain failure. The reproducer then reports SKIP instead of a pass.
  */
 public final class CReproducer {
 
@@ -164,7 +164,7 @@ public final class CReproducer {
         };
     }
 
-    /** Whether a crash is sure to taint the kernel or to stop it, which is how the reproducer notices one. */
+    /** Whether a crash is sure to taint the kernel or to stop it, which is how the reproducer notices a crash. */
     private static boolean taintsKernel(Failure crash) {
         boolean isOnlyLogged = crash.kind() == Failure.Kind.REPORT || crash.kind() == Failure.Kind.STACK_DUMP;
         return !isOnlyLogged || crash.subject().startsWith(BAD_PAGE);
@@ -194,9 +194,10 @@ public final class CReproducer {
         // A kernel without a name that lacks no feature.
         Capabilities kernel = new Capabilities("", MODEL_PAGE_SIZE, Map.of(), /* countsSlabs= */ true);
         Program program = Translator.translate(cex, kernel);
+        // The names of the invariants that the counterexample violates.
         List<String> broken = cex.divergence().broken();
         boolean leaks = broken.stream().anyMatch(StepReplay.LEAKS::contains);
-        // A leak of the model can be one of saved tags, which come from kmalloc-128, of swap slots, or of pages.
+        // The model can leak three things: saved tags (which Linux allocates from kmalloc-128), swap slots and pages.
         String counters = leaks
                 ? Stream.of("kmalloc-128 objects", "swap slots", "pages")
                         .map(name -> leakCounterRow(name, kernel.pageSize()))
@@ -218,7 +219,7 @@ public final class CReproducer {
                         blindSpot,
                         /* dies= */ false,
                         /* endsEarly= */ false,
-                        List.of()),
+                        /* settings= */ List.of()),
                 notes);
     }
 
@@ -414,6 +415,7 @@ public final class CReproducer {
 
     /** The rows of {@code must_succeed[]}: the types of the calls that are neither expected nor allowed to fail. */
     private static String mustSucceedRows(Test test) {
+        // A refusal is a call that the kernel should reject. In an unchecked program, any call may fail.
         return test.program().calls().stream()
                 .filter(call -> !call.has(Arg.ERROR) && !call.type().refusal())
                 .map(Call::type)

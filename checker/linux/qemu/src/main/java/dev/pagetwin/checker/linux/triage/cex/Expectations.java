@@ -22,8 +22,8 @@ import java.util.stream.IntStream;
  * from a counterexample of the model, so no run on a kernel has recorded any values.
  *
  * <p>Such a program has no race, userfaultfd or injected failure, so its VMAs alone decide which accesses fault. Where
- * a page has several possible contents, each granule is checked alone. That may miss a wrong mix of them, but never
- * raises a false alarm.
+ * a page has several possible contents, each granule (the 16 bytes that share a tag) is checked alone. That may miss a
+ * page that wrongly mixes two contents, but never raises a false alarm.
  */
 final class Expectations {
     private static final List<Long> NO_FAULT = List.of((long) Observation.Fault.NONE.ordinal());
@@ -39,18 +39,19 @@ final class Expectations {
         for (int index = 1; index <= program.calls().size(); index++) {
             Call call = program.calls().get(index - 1);
             Memory memory = oracle.memory();
-            List<Observation.Fault> faults = IntStream.range(0, call.type().access() ? call.len() : 0)
-                    .mapToObj(page -> fault(memory, call, page))
+            int accessedPages = call.type().access() ? call.len() : 0;
+            List<Observation.Fault> faults = IntStream.range(0, accessedPages)
+                    .mapToObj(page -> predictFault(memory, call, page))
                     .toList();
             checks.addAll(faultChecks(index, call, faults));
             if (call.type().readsMapped(Content.Field.DATA)) {
-                checks.addAll(reads(memory, index, call, Content.Field.DATA));
+                checks.addAll(readChecks(memory, index, call, Content.Field.DATA));
             }
             if (call.type().readsMapped(Content.Field.TAG)) {
-                checks.addAll(reads(memory, index, call, Content.Field.TAG));
+                checks.addAll(readChecks(memory, index, call, Content.Field.TAG));
             }
-            // The oracle would take a read's values as fact, and rule out the other contents. They are not known here,
-            // so it is not told of reads.
+            // The oracle tracks the possible contents of each page, and narrows them down to the values that a read has
+            // seen. No values were seen here, so reads are not passed to the oracle.
             if (!isRead(call)) {
                 oracle = after(oracle, call, faults);
             }
@@ -61,7 +62,8 @@ final class Expectations {
     /** Returns the checks that each page of a call faults, or does not, as predicted. */
     private static List<ReproducerCheck> faultChecks(int index, Call call, List<Observation.Fault> faults) {
         List<ReproducerCheck> checks = new ArrayList<>();
-        for (Run<Observation.Fault> pages : runs(0, faults.size(), faults::get)) {
+        // The check is "the fault is NONE" or "the fault is not NONE". The kind of fault is left open.
+        for (Run<Observation.Fault> pages : splitIntoRuns(0, faults.size(), faults::get)) {
             ReproducerCheck.Rule rule = pages.value() == Observation.Fault.NONE
                     ? ReproducerCheck.Rule.ONE_OF
                     : ReproducerCheck.Rule.NONE_OF;
@@ -76,7 +78,7 @@ final class Expectations {
     }
 
     /** Predicts whether an access faults on one of its pages. A ptrace write needs only a readable VMA. */
-    private static Observation.Fault fault(Memory memory, Call call, int page) {
+    private static Observation.Fault predictFault(Memory memory, Call call, int page) {
         Vma.Flag access = isRead(call) || call.type() == CallType.PTRACE_POKE ? Vma.Flag.READ : Vma.Flag.WRITE;
         boolean isAllowed = !call.type().takes(Arg.VA)
                 || memory.vma(call.mm(), call.va() + page).permits(access);
@@ -89,25 +91,25 @@ final class Expectations {
                 .map(fault -> new Observation.Access(fault, Content.ZERO))
                 .toList();
         try {
-            return oracle.after(new Step(call), List.of(new Observation(0, pages)));
+            return oracle.after(new Step(call), List.of(new Observation(/* result= */ 0, pages)));
         } catch (Violation e) {
             throw new IllegalArgumentException("cannot predict " + call, e);
         }
     }
 
     /** Returns the checks of the data or tags that a call reads. */
-    private static List<ReproducerCheck> reads(Memory memory, int index, Call call, Content.Field field) {
+    private static List<ReproducerCheck> readChecks(Memory memory, int index, Call call, Content.Field field) {
         ReproducerCheck.Seen seen = field == Content.Field.TAG ? ReproducerCheck.Seen.TAG : ReproducerCheck.Seen.DATA;
         int count = call.type().takes(Arg.GRANULE) ? 1 : Content.GRANULES;
         IntFunction<Set<Content>> visible = page -> visibleContents(memory, call, page, field);
         List<ReproducerCheck> checks = new ArrayList<>();
-        for (Run<Set<Content>> pages : runs(0, call.len(), visible)) {
+        for (Run<Set<Content>> pages : splitIntoRuns(0, call.len(), visible)) {
             IntFunction<List<Long>> allowed = granule -> pages.value().stream()
                     .map(content -> (long) content.get(field, granule))
                     .distinct()
                     .sorted()
                     .toList();
-            for (Run<List<Long>> granules : runs(call.get(Arg.GRANULE), count, allowed)) {
+            for (Run<List<Long>> granules : splitIntoRuns(call.get(Arg.GRANULE), count, allowed)) {
                 checks.add(new ReproducerCheck(
                         index, seen, pages.span, granules.span, ReproducerCheck.Rule.ONE_OF, granules.value()));
             }
@@ -125,7 +127,7 @@ final class Expectations {
     }
 
     /** Splits a range of indices into the longest runs with equal values. */
-    private static <T extends Object> List<Run<T>> runs(int from, int count, IntFunction<T> valueAt) {
+    private static <T extends Object> List<Run<T>> splitIntoRuns(int from, int count, IntFunction<T> valueAt) {
         List<Run<T>> runs = new ArrayList<>();
         int at = from;
         while (at < from + count) {

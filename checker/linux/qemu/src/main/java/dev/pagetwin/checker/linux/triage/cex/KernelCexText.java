@@ -89,7 +89,7 @@ public final class KernelCexText {
      * Formats a counterexample for a mail from which {@link KernelMail} can extract it again. The mail contains the
      * .cex file, so the calls and the stack are not listed a second time.
      *
-     * @param pages the lines on the pages that differ between base and patch
+     * @param pages the text that describes the pages that differ between base and patch
      */
     public static List<String> forMail(KernelCex cex, List<String> pages) {
         List<String> lines = new ArrayList<>(wrap("", title(cex)));
@@ -170,7 +170,8 @@ public final class KernelCexText {
         List<String> lines = new ArrayList<>();
         int index = 0;
         for (Step step : finding.program().steps()) {
-            if (step.race() && step.first().type() != CallType.SLEEP) {
+            boolean isRaceToShow = step.race() && step.first().type() != CallType.SLEEP;
+            if (isRaceToShow) {
                 lines.addAll(raceLines(step, index + 1, finding.failure(), places.apply(index)));
             }
             index += step.calls().size();
@@ -210,7 +211,7 @@ public final class KernelCexText {
         return lines;
     }
 
-    /** Formats a call with its number, and with a "!" if it is the failing one. */
+    /** Formats a call with its number, and with a "!" if it is the failing call. */
     private static List<String> callLines(Call call, int number, Failure failure, int width) {
         return Wrap.words(
                 String.format(Locale.ROOT, "%s%3d  ", number == failure.call() ? "!" : " ", number),

@@ -22,11 +22,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One change of behaviour that a patch causes, as a report shows it. A {@link Transition} is one call in one state of
  * the search, and an <i>observable</i> is something that a process can see, such as a result or a counter. A change
  * groups the transitions in which one observable differs from the base, the kernel without the patch. Its
- * <i>example</i> is the shortest of them that was confirmed.
+ * <i>example</i> is the shortest of those transitions in which a second run has confirmed the difference.
  *
  * @param difference how the observable differs in the example
  * @param state the state after the example
- * @param program the calls of the example, without those that observe it
+ * @param program the calls of the example, without the final calls that only read the observables
  * @param counterexample the example with the observing calls, for a replay
  * @param transitions all transitions of the group
  * @param others the names of the further observables that differ in the example
@@ -41,8 +41,8 @@ public record Change(
 
     private static Finding counterexample(Program whole, int call, Difference shown) {
         String message = "is " + shown.now() + ", was " + shown.was();
-        return new Finding(
-                whole, new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, "", null, 0));
+        Failure failure = new Failure(Failure.Kind.CHANGE, shown.observable().toString(), call, message, /* detail= */ "", /* mismatch= */ null, /* amount= */ 0);
+        return new Finding(whole, failure);
     }
 
     private static SortedSet<String> otherObservables(List<Difference> differences, Difference shown) {
@@ -58,12 +58,14 @@ public record Change(
      */
     public static @Nullable String valueOn(Vm.Image kernel, Finding counterexample) {
         Program whole = counterexample.program();
+        // The calls that lead to the state in which the changed call is made.
         Program path = ProgramSlice.through(whole, counterexample.failure().call() - 1);
         if (path.equals(whole)) {
+            // The program ends before the changed call, so there is nothing to observe.
             return null;
         }
         try (Runner runner = new Runner(kernel)) {
-            Subject.Observed seen = new Subject(runner, unused -> {}).observe(null, path, whole);
+            Subject.Observed seen = new Subject(runner, unused -> {}).observe(/* earlier= */ null, path, whole);
             return seen.outcome().failure() == null
                     ? seen.behaviour().value(counterexample.failure().subject())
                     : null;

@@ -21,9 +21,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * many observables in many transitions, and should be reported once. So the grouping is greedy:
  *
  * <ol>
- *   <li>Pick the most telling observable: a call's result first, then data, and then the one that differs most often.
- *   <li>Collect the transitions in which it differs. Run them again until one confirms that the difference is no noise.
- *   <li>Make a change of them, and remove them. Repeat until no difference is left.
+ *   <li>Pick the most telling observable: a call's result first, then data, and then the observable that differs most
+ *       often.
+ *   <li>Collect the transitions in which that observable differs. Run them again, one by one, until a run confirms that
+ *       the difference is not just random variation (noise).
+ *   <li>Create a {@link Change} from these transitions, and remove them. Repeat until no difference is left.
  * </ol>
  */
 final class ChangeGrouping {
@@ -81,13 +83,18 @@ final class ChangeGrouping {
 
     /** Results come first and data second. All other categories share the third rank. */
     private static int rank(Observable observable) {
+        // PROCESS is the third category.
         return Math.min(observable.category().ordinal(), Category.PROCESS.ordinal());
     }
 
-    /** The transitions in which an observable differs. They are run again only until one has confirmed it. */
+    /**
+     * The transitions in which an observable differs. Transitions are run again only until the first has confirmed the
+     * difference. The rest are taken on trust.
+     */
     private List<Transition> members(String observable) {
         List<Transition> members = new ArrayList<>();
         for (Transition transition : ungrouped) {
+            // confirm() may find the difference to be noise, which is why differs() is asked twice.
             if (members.isEmpty() && differs(transition, observable)) {
                 confirm(transition);
             }
@@ -98,7 +105,9 @@ final class ChangeGrouping {
         return members;
     }
 
-    /** Makes a change of these transitions, and removes what it accounts for from the grouping. */
+    /**
+     * Creates a {@link Change} from these transitions, and removes the differences that it covers from the grouping.
+     */
     private Change extract(String observable, List<Transition> members) {
         Transition simplest = comparer.simplify(members.get(0), observable);
         confirm(simplest);
@@ -107,8 +116,8 @@ final class ChangeGrouping {
         if (concernsPages(example)) {
             ungrouped.removeIf(transition -> differs(transition, observable));
         } else {
-            // Only counters or the like differ, and they may do so everywhere. Keep the transitions that also differ in
-            // their pages, so that those get a change of their own.
+            // Only counters or the like differ, and a counter may differ in every transition. Keep each transition that
+            // also differs in its pages, so that this difference is reported as a separate change.
             ungrouped.removeIf(transition -> differs(transition, observable) && !concernsPages(transition));
             explained.addAll(change.names());
         }

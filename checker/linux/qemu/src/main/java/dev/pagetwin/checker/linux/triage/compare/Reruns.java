@@ -23,9 +23,10 @@ import java.util.stream.Stream;
 
 /**
  * Tells the real differences of one transition from {@link Noise}. A transition is one call in one state, in which a
- * search has seen the patched kernel differ from its base. This class runs it again on both kernels with each of
- * {@link Disturbance#FEW}. A difference is real only if it shows in all of those runs. The runs are cached, and serve
- * all differences of the transition.
+ * search has seen the patched kernel differ from its base. This class runs the transition again on both kernels with
+ * each of {@link Disturbance#FEW}. A disturbance adds a sleep and some allocations, which shift the timing and the page
+ * frames. A difference is real only if it shows in all of those runs. The runs are cached, and serve all differences of
+ * the transition.
  */
 final class Reruns {
     private final Comparer comparer;
@@ -38,7 +39,7 @@ final class Reruns {
     private final Map<Disturbance, Subject.Observed> withPatch = new HashMap<>();
     private final Map<Disturbance, Subject.Observed> onBase = new HashMap<>();
 
-    /** @param program the calls of the transition, and those that observe it */
+    /** @param program the calls of the transition, followed by the calls that observe its effects */
     Reruns(Comparer comparer, Transition transition, Program program) {
         this.comparer = comparer;
         this.transition = transition;
@@ -62,13 +63,13 @@ final class Reruns {
 
     /** Whether the patch causes a difference in an observable. */
     boolean confirms(Difference difference) {
-        return isReal(variant -> onBase(difference, variant), variant -> repeats(difference, variant));
+        return isReal(variant -> sightingOnBase(difference, variant), variant -> repeats(difference, variant));
     }
 
     /**
      * Whether the base, when disturbed, shows the patched kernel's value too. For a counter, equal values mean nothing.
      */
-    private Noise.Sighting onBase(Difference difference, Disturbance variant) {
+    private Noise.Sighting sightingOnBase(Difference difference, Disturbance variant) {
         Subject.Observed seen = runOnBase(variant);
         if (seen.outcome().failure() != null) {
             return Noise.Sighting.UNKNOWN;
@@ -88,9 +89,9 @@ final class Reruns {
     }
 
     /**
-     * Whether a difference in a rerun confirms the first one. A disturbance moves counters on both kernels, so for them
-     * the direction must agree. For anything else, the patched kernel must not have the value that the base had at
-     * first.
+     * Whether a difference in a rerun confirms the original difference. A disturbance changes counters on both kernels.
+     * So a counter only needs to differ in the same direction, such as higher with the patch. Any other observable is
+     * confirmed unless the patched kernel now has the base's original value.
      */
     static boolean differsAlike(Difference first, Difference again) {
         return isCounter(first)
@@ -103,9 +104,10 @@ final class Reruns {
     }
 
     private boolean isReal(Function<Disturbance, Noise.Sighting> shownOnBase, Predicate<Disturbance> repeats) {
-        // The difference must repeat in every variant, so the first one in which it does not saves the other runs.
+        // The difference must repeat with every disturbance. So allMatch() stops at the first miss, which saves the
+        // remaining runs.
         return Disturbance.FEW.stream()
-                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, 1, comparer.stop())
+                .allMatch(variant -> Noise.decide(Stream.of(variant), shownOnBase, repeats, /* repeats= */ 1, comparer.stop())
                         .isReal());
     }
 
@@ -138,6 +140,7 @@ final class Reruns {
     private Subject.Observed run(Runner runner, Disturbance variant) {
         Program delayed = new Program(program.setup(), prelude)
                 .then(variant.delay(program).calls());
+        // The program up to, but without, the transition's call.
         Program beforeCall = ProgramSlice.through(delayed, callNumber() - 1);
         return new Subject(runner, unused -> {}).observe(variant.earlier(program.setup()), beforeCall, delayed);
     }

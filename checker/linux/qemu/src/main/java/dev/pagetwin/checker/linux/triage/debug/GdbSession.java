@@ -30,8 +30,8 @@ import java.util.function.Consumer;
  */
 public record GdbSession(VmConfig config, Recorder recorder, List<String> commands, Stop stop) {
     /**
-     * The function at which the guest stops. Every system call and page fault starts here. A stop in user mode would
-     * not do, since QEMU would then not let gdb read the kernel's memory.
+     * The function at which the guest stops. Every system call and page fault starts here. A stop in user mode would be
+     * useless, since QEMU would then not let gdb read the kernel's memory.
      */
     private static final String ENTRY = "el0t_64_sync_handler";
 
@@ -64,6 +64,7 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
     /** Runs the programs in a VM that listens for gdb, and calls {@code ready} when it has stopped. */
     private void run(VmConfig listening, List<Program> programs, int call, Runnable ready) {
         AtomicBoolean stopped = new AtomicBoolean();
+        // The QEMU plugin stops the guest when the call enters ENTRY, and then runs this callback.
         Hooks hooks = new Hooks(recorder.points(Map.of(ENTRY, Hooks.Kind.STOP)), call, () -> {
             stopped.set(true);
             ready.run();
@@ -72,7 +73,8 @@ public record GdbSession(VmConfig config, Recorder recorder, List<String> comman
         // Completes when the run is over, with the reason to give if the guest has never stopped.
         CompletableFuture<String> end = CompletableFuture.completedFuture(whyNoStop);
         try (Runner runner = new Runner(listening)) {
-            if (Recorder.runEarlier(runner, programs)) {
+            boolean survivedEarlierPrograms = Recorder.runEarlier(runner, programs);
+            if (survivedEarlierPrograms) {
                 end = start(runner.vm(), programs.get(programs.size() - 1), hooks)
                         .thenApply(trace -> whyNoStop)
                         .exceptionally(GdbSession::causeOf);

@@ -75,6 +75,7 @@ public final class Recorder {
     public Set<Integer> functions(List<Program> programs) {
         Program last = last(programs);
         BitSet executed = new BitSet();
+        // Pause after the setup, which is call 0, so that the second run collects only the coverage of the calls.
         if (runEarlier(runner, programs)
                 && runner.vm().runTo(last, 0, /* profile= */ false).end() == Trace.End.PAUSED) {
             runner.vm().run(last, /* profile= */ false).addCoverageTo(executed);
@@ -97,7 +98,7 @@ public final class Recorder {
      * Finds where the threads of a race switch.
      *
      * @param call the race's first call in the last program, counted from 1
-     * @return null if that call was not seen in the kernel when the next one began
+     * @return null if that call was not seen in the kernel when the racing call began
      */
     public @Nullable Preemption preemption(List<Program> programs, int call) {
         Map<Integer, Hooks.Kind> handlers = points(INTERRUPT_HANDLERS);

@@ -22,7 +22,9 @@ public record Recording(Program program, List<Hooks.Logged> log) {
      */
     public int callOf(Failure failure) {
         int report = indexInLog(failure);
-        int call = failure.call() == 0 && report < log.size() ? log.get(report).call() : failure.call();
+        boolean namesNoCall = failure.call() == 0;
+        boolean isInLog = report < log.size();
+        int call = namesNoCall && isInLog ? log.get(report).call() : failure.call();
         return Math.max(1, call);
     }
 

@@ -47,6 +47,7 @@ final class CTemplates {
      */
     private record Row(List<String> calls, String condition, String code) {
         static Row parse(String line) {
+            // The format is "CALL,CALL CONDITION => CODE", where the condition is optional.
             String[] sides = line.split(" +=> ?", 2);
             String[] key = sides[0].split(" ");
             return new Row(List.of(key[0].split(",")), key.length > 1 ? key[1] : "", sides[1]);
@@ -69,7 +70,8 @@ final class CTemplates {
      * A block of helpers.txt.
      *
      * @param names a pattern for the identifiers that make a program need this code
-     * @param condition a placeholder that must be 1 if {@code whenSet}, and otherwise 0; or empty
+     * @param condition the placeholder after "if" or "unless" in the heading; empty if the block has no condition
+     * @param whenSet true for "if", where the placeholder must be 1; false for "unless", where it must be 0
      */
     private record Helper(String names, String condition, boolean whenSet, String code) {
         static Helper parse(String block) {
@@ -83,7 +85,11 @@ final class CTemplates {
         }
 
         boolean applies(Map<String, Object> values) {
-            return condition.isEmpty() || String.valueOf(values.get(condition)).equals("1") == whenSet;
+            if (condition.isEmpty()) {
+                return true;
+            }
+            boolean isSet = String.valueOf(values.get(condition)).equals("1");
+            return isSet == whenSet;
         }
     }
 
@@ -106,12 +112,13 @@ final class CTemplates {
     }
 
     /**
-     * Returns the blocks of helpers.txt that some code needs, in the order of the file. A block may use earlier ones,
-     * so they are chosen from the last to the first.
+     * Returns the blocks of helpers.txt that some code needs, in the order of the file. A block may use earlier blocks,
+     * so the blocks are chosen from the last to the first.
      */
     static List<String> helpers(String code, Map<String, Object> values) {
         List<String> needed = new ArrayList<>();
         for (int i = HELPERS.size() - 1; i >= 0; i--) {
+            // Search the code and the blocks that were chosen so far.
             if (HELPERS.get(i).applies(values)
                     && uses(code + needed, HELPERS.get(i).names())) {
                 needed.add(0, fill(HELPERS.get(i).code(), values) + "\n");

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /**
  * Extends a failing program until a process can see the failure. Our checks of page tables and invariants report a bug
  * before it has damaged any data, but a short reproducer is an ordinary program, which can only read wrong values. So
- * this class appends writes, swap-outs and reads, and runs each such program until one reads a wrong value.
+ * this class appends writes, swap-outs and reads, and runs each such program until a program reads a wrong value.
  */
 final class Damage {
     /** The microseconds to wait for swap I/O. */
@@ -48,30 +48,31 @@ final class Damage {
     }
 
     /**
-     * Returns the longer programs to try, the shortest first. Each ends with reads by every process. Writes before
-     * those reveal a page that is wrongly shared or writable, and a swap-out reveals one that is wrongly clean.
+     * Returns the longer programs to try, the shortest first. Each ends with reads by every process. A write before the
+     * reads reveals a page that is wrongly shared or writable. A swap-out before the reads reveals a page that is
+     * wrongly clean.
      */
     private static List<Program> continuations(Program program) {
-        List<Call> reads = byEachProcess(program, CallType.READ);
+        List<Call> reads = oneCallPerProcess(program, CallType.READ);
         Program written = program;
-        for (Call write : byEachProcess(program, CallType.STORE)) {
+        for (Call write : oneCallPerProcess(program, CallType.STORE)) {
             written = written.then(List.of(write)).then(reads);
         }
         // MADV_PAGEOUT skips a page that two processes map, and leaves a page in the swap cache during its I/O. So the
         // last program also reclaims.
-        Program pagedOut = withWaitsForIo(program.then(byEachProcess(program, CallType.PAGEOUT)));
+        Program pagedOut = withWaitsForIo(program.then(oneCallPerProcess(program, CallType.PAGEOUT)));
 
-        Program reclaimed = pagedOut.then(byEachProcess(program, CallType.RECLAIM));
+        Program reclaimed = pagedOut.then(oneCallPerProcess(program, CallType.RECLAIM));
         return Stream.of(program, withDistinctData(written), withDistinctData(pagedOut), withDistinctData(reclaimed))
                 .map(start -> start.then(reads).defined())
                 .toList();
     }
 
     /**
-     * One call of this type on all pages for each possible process. Those of processes that do not exist are dropped
-     * later.
+     * One call of this type on all pages for each possible process. {@link Program#defined} later drops the calls of
+     * processes that do not exist.
      */
-    private static List<Call> byEachProcess(Program program, CallType type) {
+    private static List<Call> oneCallPerProcess(Program program, CallType type) {
         Call call = Call.of(type).with(Arg.LEN, program.setup().get(Arg.PAGES)).with(Arg.DATA, 1);
 
         return Arg.MM.words().stream().map(mm -> call.with(Arg.MM, mm)).toList();
@@ -99,6 +100,7 @@ final class Damage {
         List<Call> calls = new ArrayList<>();
         int writes = 0;
         for (Call call : program.calls()) {
+            // Use the values from 1 to Content.COPIED in turn.
             calls.add(call.get(Arg.DATA) == 1 ? call.with(Arg.DATA, 1 + writes++ % Content.COPIED) : call);
         }
         return new Program(program.setup(), calls);

@@ -45,7 +45,10 @@ final class MainFunction {
     private static final Set<CallType> INSTRUCTIONS =
             Set.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /** Failures are injected into twice as many allocations as the recorded fail-nth, and into this many more. */
+    /**
+     * The reproducer tries each fail-nth, the number of the allocation to fail, up to twice the recorded value plus
+     * this margin.
+     */
     private static final int SPARE_ALLOCATIONS = 8;
 
     /** Matches the names of the calls whose range the ABI allows to be given as a tagged pointer. */
@@ -132,8 +135,8 @@ final class MainFunction {
     }
 
     /**
-     * The calls up to the one with the wrong value, or else all. Final exits are dropped, since one process must remain
-     * to report.
+     * Returns the calls up to the call with the wrong value, or all calls if the failure has no wrong value. Final
+     * exits are dropped, since one process must remain to report.
      */
     private List<Call> callsToMake(Failure failure) {
         List<Call> calls = new ArrayList<>(
@@ -163,7 +166,7 @@ final class MainFunction {
             throw new NoShortForm("it needs injected failures in several calls");
         }
         int lastFailNth = 2 * injected.get(0).get(Arg.FAIL_NTH) + SPARE_ALLOCATIONS;
-        // Once all children have passed, so has the test, unless the code of ParentCheck has yet to decide.
+        // If all children have passed, the test passes. But for a crash or a leak, the code of ParentCheck decides.
         boolean hasParentCheck = cex.finding().failure().mismatch() == null;
         return List.of(
                 "if (!with_each_failure(" + lastFailNth + "))", hasParentCheck ? "\treturn 0;" : "\treturn report(1);");
@@ -176,7 +179,7 @@ final class MainFunction {
     private void addInjected(Call call) throws NoShortForm {
         boolean isVisibleSyscall =
                 !INSTRUCTIONS.contains(call.type()) && !call.type().invisible();
-        // In an unchecked program, later calls rely only on a fork.
+        // In a program with unchecked=yes any call may fail, and later calls depend only on the success of a fork.
         boolean isReliedOn = !program.setup().has(Arg.UNCHECKED) || call.type() == CallType.FORK;
         add("fail_nth(nth);");
         if (isVisibleSyscall && isReliedOn) {
@@ -269,7 +272,10 @@ final class MainFunction {
         }
     }
 
-    /** Whether a setup or a THP call enables folios of an order. It names one order, and may add all smaller ones. */
+    /**
+     * Whether a setup or a THP call enables folios of an order. The call names one order, and with {@code smaller} also
+     * enables all lower orders.
+     */
     private static boolean enablesOrder(Call call, int order) {
         return order == call.get(Arg.ORDER) || (call.has(Arg.SMALLER) && order < call.get(Arg.ORDER));
     }
@@ -301,9 +307,10 @@ final class MainFunction {
     }
 
     /**
-     * Adds the failing call and the check of its result. A failure lists all allowed values only for data, tags and
-     * VmLck. An errno or a signal fails the check only if it is the recorded one, and a number of pages only if it errs
-     * in the same direction.
+     * Adds the failing call and the check of its result. For data, tags and VmLck the failure lists all allowed values,
+     * so any other value fails the check. For other results the list may be incomplete. So an errno or a signal fails
+     * the check only if it equals the recorded wrong value. A number of pages fails only if it is too low, or too high,
+     * as in the recorded run.
      */
     private void addCheckedCall(Call call, Mismatch wrong) throws NoShortForm {
         long expected = wrong.allowed().get(0);
@@ -325,7 +332,10 @@ final class MainFunction {
         }
     }
 
-    /** Adds a failing access: first to the pages before the wrong one, and then to that page alone, with the check. */
+    /**
+     * Adds a failing access: first to the pages before the wrong page, and then to the wrong page alone, with the
+     * check.
+     */
     private void addCheckedAccess(Call call, Mismatch wrong) throws NoShortForm {
         if (wrong.page() > 0) {
             addCall(call.with(Arg.LEN, wrong.page()), /* succeeds= */ true);
@@ -343,7 +353,7 @@ final class MainFunction {
         boolean tags = wrong.kind() == Kind.LOST_TAGS || wrong.kind() == Kind.WRONG_TAGS;
         Call read = access;
         if (access.type() == CallType.READ) {
-            // A "read" gets both data and tags, and only one of them is checked.
+            // A "read" gets both data and tags, but the check needs only the part that was wrong.
             read = access.as(tags ? CallType.LDG : CallType.LOAD);
         }
         String code = expression(read.with(Arg.GRANULE, wrong.granule()));
@@ -422,8 +432,8 @@ final class MainFunction {
 
     /**
      * Returns the values of all placeholders in the templates for a call. Each argument is a placeholder, and
-     * {@code calls.txt} describes the main other ones. In the loops of an access, {@code i} counts pages and {@code g}
-     * granules.
+     * {@code calls.txt} describes the most important other placeholders. In the loops of an access, {@code i} counts
+     * pages and {@code g} granules.
      */
     Map<String, Object> values(Call call) {
         Map<String, Object> values = new HashMap<>();

@@ -13,8 +13,8 @@ import java.util.List;
  */
 final class ParentCheck {
     /**
-     * The runs that let caches fill, and then the runs over which a leak is measured. It must outgrow the per-CPU
-     * batches.
+     * First {@code WARM_UP_RUNS} runs let the caches fill. Then the leak is measured over {@code LEAK_RUNS} runs, which
+     * must be enough for the leak to exceed the error of per-CPU counters.
      */
     private static final int WARM_UP_RUNS = 20, LEAK_RUNS = 200;
 
@@ -44,7 +44,7 @@ final class ParentCheck {
 
     /**
      * The statements that run one child, and then report whether the C condition {@code passes} holds. If the crash
-     * needs the read of a counter's file, the parent makes that first.
+     * needs the read of a counter's file, the parent reads that file before it reports.
      */
     private static List<String> crashStatements(Failure crash, String passes) {
         String file = crash.counterFile();
@@ -55,12 +55,13 @@ final class ParentCheck {
     }
 
     /**
-     * The text to look for in the kernel's log: the start of the failure's subject, as far as the kernel has printed it
-     * and it needs no quoting in C.
+     * Returns the text to look for in the kernel's log. This is the start of the failure's subject, cut before the
+     * first character that the kernel has not printed or that would need quoting in C.
      */
     private static String logText(Failure failure) {
         String printed = failure.subject();
-        // A report's message is the kernel's headline, and its subject may go on with words of ours.
+        // A report's message is the kernel's own headline. pagetwin may have appended words to the subject, so shorten
+        // the subject until the message contains it.
         while (failure.kind() == Failure.Kind.REPORT && !failure.message().contains(printed)) {
             printed = printed.substring(0, printed.length() - 1);
         }
@@ -69,8 +70,8 @@ final class ParentCheck {
     }
 
     /**
-     * The statements that read the counter after the warm-up runs, and again after the measured runs. They fail if it
-     * has grown by at least half of the recorded leak per run.
+     * The statements that read the counter after the warm-up runs, and again after the measured runs. The test fails if
+     * the counter has grown by at least half of the recorded leak per run.
      */
     private static List<String> leakStatements(Failure failure, int pageSize) throws NoShortForm {
         List<String> lines = new ArrayList<>(List.of(
@@ -91,12 +92,13 @@ final class ParentCheck {
     }
 
     /**
-     * The terms of a leak counter that any machine can read. The others are small corrections, or belong to the cgroups
-     * of our guest.
+     * A leak counter is a sum of terms, each a number from a file. Returns the terms that any machine can read. The
+     * other terms are small corrections, or belong to the cgroups of our guest.
      */
     private static List<LeakCounter.Term> readableTerms(Failure failure, int pageSize) throws NoShortForm {
         List<LeakCounter.Term> terms = LeakCounter.named(failure.subject(), pageSize).stream()
                 .flatMap(counter -> counter.terms().stream())
+                // The C helper cannot read a term that is a column of a table.
                 .filter(term -> !term.isColumn())
                 .filter(term -> term.path().matches("/(proc|sys/devices|sys/kernel/mm|sys/kernel/slab)/.*"))
                 .toList();

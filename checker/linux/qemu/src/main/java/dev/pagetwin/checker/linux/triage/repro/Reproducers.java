@@ -44,12 +44,12 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     /**
      * A C program for the report.
      *
-     * @param note how a short program was confirmed, or why this is the long one
+     * @param note how a short program was confirmed, or why the long reproducer is given instead
      */
     public record Reproducer(String source, String note) {}
 
     /**
-     * The short program if it fails on the patched kernel and passes on the base, or else the long one.
+     * The short program if it fails on the patched kernel and passes on the base, or else the long reproducer.
      *
      * @param runner has the patched kernel
      * @param base has the kernel without the series
@@ -60,7 +60,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         } catch (NoShortForm e) {
             return longReproducer(cex, "There is no short one: ", e);
         } catch (BadInput | Unsupported | SetupException | GuestException | Runner.Crash e) {
-            // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new ones.
+            // The guests may be broken, and the next failure needs both. Closing the runners makes them boot new
+            // guests.
             runner.close();
             base.close();
             return longReproducer(cex, "A short one could not be tried: ", e);
@@ -92,7 +93,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     /**
-     * Whether a reproducer has printed no result, and the failure is one that stops the kernel. That counts as failing.
+     * Whether a reproducer has printed no result, and the failure is a crash that stops the kernel. The missing result
+     * then counts as a failure.
      */
     static boolean stoppedBy(Failure failure, String output) {
         return failure.source() == Failure.Source.CRASH
@@ -141,13 +143,13 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
         Directories.withTemporary(
                 scratch,
                 work -> archive.write(builder.build(
-                        new UserProgram(Files.writeString(work.resolve(name), source), arguments, null))));
+                        new UserProgram(Files.writeString(work.resolve(name), source), arguments, /* tree= */ null))));
         return Cpio.members(archive.toByteArray());
     }
 
     /**
-     * Runs a compiled reproducer and returns its output. No monitor watches, since one could end the run before the
-     * program has seen the failure.
+     * Runs a compiled reproducer and returns its output. pagetwin's own checks are off, since they could end the run
+     * before the program has seen the failure.
      */
     String run(Runner runner, Map<String, byte[]> files, Call setup) {
         builder.progress().at("confirming the C reproducer", 0, 0);
@@ -168,6 +170,8 @@ public record Reproducers(ProgramBuilder builder, Path scratch, Stop stop) {
     }
 
     private static boolean isRunning(Trace slice) {
-        return slice.completion(0) == null && slice.end() == Trace.End.DONE;
+        boolean hasExited = slice.completion(0) != null;
+        // DONE means that the slice has ended normally, and the guest can go on.
+        return !hasExited && slice.end() == Trace.End.DONE;
     }
 }

@@ -37,7 +37,7 @@ record ShortReproducer(String source, List<String> arguments) {
     /** Marks a helper's statement for each process that begins the calls. */
     private static final String PROCESS_MARK = "=> ";
 
-    /** A line of the helpers that goes elsewhere: an include, or one with a mark. */
+    /** A line of the helpers that goes elsewhere: an include, or a line with one of the three marks above. */
     private static final String MOVED_LINE = "(?m)^(#include|->|=>|--) .*\n";
 
     /** The width of comments and statements. It leaves room for three tabs in 100 columns. */
@@ -56,6 +56,7 @@ record ShortReproducer(String source, List<String> arguments) {
         if (Regression.isEarlyEnd(found.finding().failure())) {
             throw new NoShortForm("it needs the executor's own requests");
         }
+        // Extend the program, if needed, until a process can see the failure.
         KernelCex cex = Damage.visible(found, runner);
         Call setup = cex.finding().program().setup();
         MainFunction main = new MainFunction(cex);
@@ -153,8 +154,9 @@ record ShortReproducer(String source, List<String> arguments) {
                 .collect(Collectors.joining("\n *\n * ", "/*\n * ", "\n */\n"));
     }
 
-    /** Breaks a long statement between arguments. One with a string stays whole. */
+    /** Breaks a long statement between arguments. A statement with a string literal stays whole. */
     private static String wrap(String line) {
+        // Break after the last comma that fits. The result is 0 if there is none.
         int end = line.lastIndexOf(", ", WIDTH) + 1;
         if (line.length() <= WIDTH || end == 0 || line.contains("\"")) {
             return line;

@@ -74,6 +74,7 @@ final class PageWords {
         GuestState pluginState = trace.states().get(index);
         AbstractPage fromPlugin =
                 pluginState == null ? null : GuestPages.find(pluginState, procfs, descriptor, pageSize);
+        // The call covers a single page, hence get(0).
         this.order = ObservedPage.of(program, trace, index).get(0).mappedOrder();
         this.frameOrEntry = PageState.frameOrSwapEntry(trace, index);
         this.page = fromPlugin == null ? GuestPages.fromProcfs(procfs, descriptor) : fromPlugin;
@@ -134,7 +135,7 @@ final class PageWords {
         if (!readsSavedTags) {
             words.remove(PageField.SAVED_TAGS);
         }
-        return new PageReading(words, "", name);
+        return new PageReading(words, /* frame= */ "", name);
     }
 
     /** Whether no PTE refers to a slot, although it has a swap count, or is free and still has saved tags. */
@@ -160,6 +161,7 @@ final class PageWords {
         boolean isContpte = procfs.has("cont") && !procfs.has("block");
         words.put(PageField.BLOCK, isContpte ? "contpte" : wordIfSet(Flag.PMD));
         words.put(PageField.TAGGED_PTE, wordIfSet(Flag.TAGGED_PTE));
+        // arm64 marks a writable PTE as dirty by clearing its read-only bit.
         boolean hardwareDirty = procfs.has("write") && !procfs.has("read-only");
         words.put(PageField.DIRTY_PTE, hardwareDirty || procfs.has("sw-dirty") ? "dirty" : "");
         words.put(PageField.OLD, procfs.has("valid") && !procfs.has("young") ? "old" : "");
@@ -182,7 +184,7 @@ final class PageWords {
         if (page.folio() == AbstractPage.Backing.ZERO_PAGE) {
             return;
         }
-        words.put(PageField.BACKING, backing(frame));
+        words.put(PageField.BACKING, kindOfFolio(frame));
         words.put(PageField.ORDER, page.has(Flag.LARGE) ? "order=" + order : "");
         putIfRead(frame != null, PageField.EXCLUSIVE_PAGE, wordIfSet(Flag.EXCLUSIVE));
         // For a tail page, kpageflags may have the flag of the head.
@@ -196,7 +198,7 @@ final class PageWords {
     /**
      * The kind of folio. A kernel has more kinds than the model, and a buggy one may even map a page that it has freed.
      */
-    private String backing(GuestState.@Nullable Frame frame) {
+    private String kindOfFolio(GuestState.@Nullable Frame frame) {
         if (frame != null && frame.is(GuestState.Flag.FREE)) {
             return "free";
         }
@@ -267,6 +269,7 @@ final class PageWords {
         return procfs.has("swapped") && swapType() < SWAP_TYPES;
     }
 
+    /** The swap type in the low bits of a swap entry, which tells its device. */
     private long swapType() {
         return frameOrEntry % (1 << TYPE_BITS);
     }

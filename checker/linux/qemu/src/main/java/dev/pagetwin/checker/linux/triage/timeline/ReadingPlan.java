@@ -40,7 +40,7 @@ record ReadingPlan(
      * A point at which the program is paused for a reading: the end of a step.
      *
      * @param first the step's first call, counted from 1
-     * @param last its last call, which differs from the first in a race
+     * @param last the step's last call; only a race has more than one call
      * @param memory the VMAs after the step
      */
     record Pause(int first, int last, Memory memory) {
@@ -69,6 +69,7 @@ record ReadingPlan(
             notes.add("The program is long, so no page was read before call "
                     + pauses.get(0).first() + ".");
         }
+        // With unchecked=yes the contents of pages are not predicted, so a page could hold another owner's data.
         boolean readsContent = !finding.program().setup().has(Arg.UNCHECKED);
         if (!readsContent) {
             notes.add("Content was not read: with unchecked=yes, nothing tells whether it is the program's own.");
@@ -90,7 +91,8 @@ record ReadingPlan(
     }
 
     /**
-     * A pause after each step up to the failing one, or up to the first whose effect the specification cannot predict.
+     * Returns a pause after each step, up to and including the failing step. The list ends earlier at a step whose
+     * effect the specification cannot predict.
      */
     private static List<Pause> pausesUntilFailure(Finding finding) {
         List<Pause> pauses = new ArrayList<>();
@@ -151,8 +153,8 @@ record ReadingPlan(
     }
 
     /**
-     * A page's address, and the addresses from which the earlier calls may have moved it. It can have been damaged at
-     * any of them.
+     * A page's address, and the addresses from which the earlier calls may have moved it. The page may have been
+     * damaged at any of these addresses.
      */
     private static Set<Integer> addressesOverTime(int va, List<Call> earlier) {
         Set<Integer> addresses = new LinkedHashSet<>(List.of(va));
