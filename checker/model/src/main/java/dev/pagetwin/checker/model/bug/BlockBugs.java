@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Bugs in the selection and reference counting of tag storage blocks.
+ * Bugs in the selection and reference counting of tag storage blocks. A block is memory that holds the tags of several
+ * pages, and may hold data while none of those pages is tagged. A page <i>reserves</i> its block before it uses tags.
+ * The {@link RfcBlockRange} classes compute the blocks of a folio as the posted RFC patches did.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference

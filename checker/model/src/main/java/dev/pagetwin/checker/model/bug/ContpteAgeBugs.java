@@ -8,8 +8,9 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in the young and dirty bits of contpte blocks. Reporting the bits only for the first PTE cleared in a block is
- * not seeded, because the folio ends up in the same state.
+ * Bugs in the young and dirty bits of contpte blocks. A contpte block is a run of PTEs with arm64's contiguous bit. One
+ * conceivable bug is left out: when a block is cleared, only its first PTE reports the bits. That has no effect, since
+ * the folio ends up in the same state.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
@@ -26,6 +27,7 @@ final class ContpteAgeBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean hasFlag(int flags, int flag) {
+                            // The bug is "|" for "&", so that every flag seems to be requested.
                             return (flags | flag) != 0;
                         }
                     }),
@@ -35,6 +37,7 @@ final class ContpteAgeBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearFlags(int mm, int va, int flags) {
+                            // A separate read and write, in place of an atomic update.
                             write(mm, va, cleared(word(mm, va), flags));
                         }
                     }),
@@ -52,7 +55,8 @@ final class ContpteAgeBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
-                            return PteCodec.withFlagsOf(pte, PteCodec.mkOld(super.clearBlock(mm, first, pte)));
+                            long withFlagsOfBlock = super.clearBlock(mm, first, pte);
+                            return PteCodec.withFlagsOf(pte, PteCodec.mkOld(withFlagsOfBlock));
                         }
                     }),
             // ptep_get misses an access flag set elsewhere in the contpte block.
@@ -69,6 +73,7 @@ final class ContpteAgeBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected void clearYoungOfBlock(int mm, int va) {
+                            // Round down to the first page of the block, and age only that PTE.
                             int first = va & -k.geometry.cont();
                             write(mm, first, PteCodec.mkOld(word(mm, first)));
                         }

@@ -9,8 +9,9 @@ import dev.pagetwin.impl.mm.PteCodec;
 import java.util.List;
 
 /**
- * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. Not
- * seeded, because the model cannot detect them: kernel page tables, hugetlb, and redundant fold attempts.
+ * Bugs in folding and unfolding contpte blocks; see also {@link ContpteAgeBugs} and {@link ContpteRaceBugs}. A contpte
+ * block is a run of PTEs with arm64's contiguous bit, PTE_CONT. Folding sets that bit, and unfolding clears it. Bugs in
+ * kernel page tables, in hugetlb and in redundant fold attempts are left out, because the model cannot detect them.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
@@ -50,6 +51,7 @@ final class ContpteBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected boolean matches(long word, long expected) {
+                            // Give the PTE the expected memory type first, so that the types always match.
                             return super.matches(PteCodec.withAttrOf(word, expected), expected);
                         }
                     }),
@@ -66,7 +68,8 @@ final class ContpteBugs {
                     .inTables(k -> new ContpteTables(k.geometry, k.frames, k.arch) {
                         @Override
                         protected long clearBlock(int mm, int first, long pte) {
-                            return PteCodec.withFlagsOf(pte, PteCodec.clean(super.clearBlock(mm, first, pte)));
+                            long withFlagsOfBlock = super.clearBlock(mm, first, pte);
+                            return PteCodec.withFlagsOf(pte, PteCodec.clean(withFlagsOfBlock));
                         }
                     }),
             // A contpte unfold skips the TLB flush.

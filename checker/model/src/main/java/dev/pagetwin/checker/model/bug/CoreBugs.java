@@ -38,7 +38,7 @@ final class CoreBugs {
                     .in(Stg.class, k -> new Stg(k) {
                         @Override
                         public long stg(int mm, int va, int granule, int tag) {
-                            return super.stg(mm, va, 0, tag);
+                            return super.stg(mm, va, /* granule= */ 0, tag);
                         }
                     }),
             // swapoff leaves a slot in the swap slot cache.
@@ -168,6 +168,7 @@ final class CoreBugs {
                         @Override
                         protected @Nullable Rejection unreadable(int slot) {
                             Rejection rejection = super.unreadable(slot);
+                            // Null means that the slot may be read.
                             return rejection == Rejection.CACHED ? null : rejection;
                         }
                     }),

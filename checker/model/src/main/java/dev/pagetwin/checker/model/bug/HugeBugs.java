@@ -25,7 +25,8 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected long pteAfterSplit(long pte, int distance) {
-                            if (distance > 0 && PteCodec.isPresent(pte)) {
+                            boolean isTailPage = distance > 0;
+                            if (isTailPage && PteCodec.isPresent(pte)) {
                                 k.frames.clearTagFlags(PteCodec.pfn(pte));
                             }
                             return pte;
@@ -42,8 +43,9 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected boolean hasSingleOwner(int pfn) {
-                            return k.frames.refcount(pfn)
-                                    == 1 + (k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0);
+                            // The swap cache holds a reference for each page. The swap counts are not checked.
+                            int swapCacheReferences = k.frames.inSwapCache(pfn) ? 1 << k.geometry.order() : 0;
+                            return k.frames.refcount(pfn) == 1 + swapCacheReferences;
                         }
                     }),
             // A THP fault initialises only the head page's tags.
@@ -51,7 +53,8 @@ final class HugeBugs {
                     .in(Pmd.class, k -> new Pmd(k) {
                         @Override
                         protected void syncTags(int mm, int va, long pte, int distance) {
-                            if (distance == 0) {
+                            boolean isHeadPage = distance == 0;
+                            if (isHeadPage) {
                                 super.syncTags(mm, va, pte, distance);
                             }
                         }

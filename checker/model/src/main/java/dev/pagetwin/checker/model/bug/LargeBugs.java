@@ -16,8 +16,9 @@ import dev.pagetwin.impl.path.vma.Zap;
 import java.util.List;
 
 /**
- * Large folio bugs, mostly per-page work that skips some pages. A rollback that keeps the first page's saved tags is
- * not seeded: the page holds the tags while its slot is in use, so there is no visible effect.
+ * Large folio bugs, mostly per-page work that skips some pages. One conceivable bug is left out: the rollback of a
+ * failed tag save forgets to erase the first page's saved tags. That has no visible effect, since the page itself holds
+ * the tags for as long as its slot is in use.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
@@ -46,6 +47,7 @@ final class LargeBugs {
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         public void rollBack(int slot, int saved) {
+                            // If nothing was saved, i starts below 0, and the loop runs on into earlier slots.
                             int i = saved;
                             while (--i != 0 && slot + i >= 0) {
                                 swapInvalidatePage(slot + i);

@@ -127,6 +127,7 @@ final class MadviseBugs {
                     .in(Reclaim.class, k -> new Reclaim(k) {
                         @Override
                         protected @Nullable Rejection notMlocked(int mm, int va) {
+                            // Null means that the unmap may go ahead.
                             return null;
                         }
                     }));

@@ -13,8 +13,8 @@ import dev.pagetwin.spec.id.Prot;
 import java.util.List;
 
 /**
- * Page migration bugs. A retried copy that skips the tags is not seeded: the page stays unmapped between attempts, so
- * its tags cannot change in the model.
+ * Page migration bugs. One conceivable bug is left out: a retried copy skips the tags. That has no effect, since the
+ * page stays unmapped between attempts, so its tags cannot change in the model.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the chapter of the specification, the
  * bug's id, the preset (machine and operations) in which a search finds it, and the property that it violates;
@@ -30,7 +30,9 @@ final class MigrateBugs {
                     .in(Migrate.class, k -> new Migrate(k) {
                         @Override
                         public long isolate(int page) {
-                            if (k.guards.isolated(page, FolioLock.RECLAIM) == null) {
+                            // A guard returns null if its condition holds.
+                            boolean isHeldByReclaim = k.guards.isolated(page, FolioLock.RECLAIM) == null;
+                            if (isHeldByReclaim) {
                                 k.frames.setLock(k.frames.head(page), FolioLock.NONE);
                             }
                             return super.isolate(page);

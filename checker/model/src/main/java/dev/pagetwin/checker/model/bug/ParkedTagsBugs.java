@@ -10,7 +10,8 @@ import dev.pagetwin.spec.id.PfnNo;
 import java.util.List;
 
 /**
- * Bugs in saving tags by PFN for a page that has no tag storage yet.
+ * Bugs in <i>parking</i> tags. With dynamic tag storage, a page can get tags before memory for them is reserved. The
+ * kernel then parks the tags: it saves them under the page's PFN, and restores them after the reservation.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
@@ -27,6 +28,7 @@ final class ParkedTagsBugs {
                     .in(TagStorage.class, WritesThrough::new),
             // mprotect races with migration, and the copy drops the tags.
             storage("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
+                    // Only the refinement check finds this bug.
                     .byRefinement()
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(Migrate.class, k -> new Migrate(k) {

@@ -21,7 +21,7 @@ final class RestoreBugs {
     private RestoreBugs() {}
 
     static final List<SeededBug> ALL = List.of(
-            // swapoff maps a page again with tag 0 instead of the saved one.
+            // swapoff maps a page again with tag 0 instead of the saved tag.
             bug("swap", "unuse-forgets-restore", "fork+swapoff", "ProgramReadsItsTags")
                     .from("synthetic, from the review of " + Subjects.ADI_FIX)
                     .in(Unuse.class, k -> new Unuse(k) {
@@ -54,6 +54,7 @@ final class RestoreBugs {
                         protected void mapPage(int mm, int va, int slot, int pfn, boolean bypass, boolean writable) {
                             swapFree(slot);
                             if (bypass) {
+                                // Release the slot, which a swap-in that bypasses the swap cache has reserved.
                                 unclaim(slot);
                             }
                             restore(slot, pfn, bypass);
@@ -118,7 +119,7 @@ final class RestoreBugs {
                             return true;
                         }
                     }),
-            // Swap-out loses tag d in granule 2 and preserves all other tags.
+            // Swap-out loses the tag 0xd in granule 2 and preserves all other tags.
             visible("swap", "canary", "medium", "ProgramReadsItsTags")
                     .from("synthetic: a rare failure that tests the path from search to report")
                     .inHooks(Canary::new));
@@ -132,8 +133,8 @@ final class RestoreBugs {
         public void setPte(int mm, int va, long newPte) {
             long old = env().pte(mm, va);
             if (PteCodec.isSwap(old)) {
-                super.swapRestore(
-                        env().geometry().slot(PteCodec.swapType(old), PteCodec.swapOffset(old)), PteCodec.pfn(newPte));
+                int slot = env().geometry().slot(PteCodec.swapType(old), PteCodec.swapOffset(old));
+                super.swapRestore(slot, PteCodec.pfn(newPte));
             }
             super.setPte(mm, va, newPte);
         }

@@ -28,6 +28,7 @@ final class SaveBugs {
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
+                            // The result of this method becomes the result of the save.
                             return true;
                         }
                     }),
@@ -54,9 +55,8 @@ final class SaveBugs {
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean saveFailed(int pfn, int slot) {
-                            store(
-                                    (slot + 1) % env().geometry().slots(),
-                                    new byte[env().geometry().tagBytes()]);
+                            int nextSlot = (slot + 1) % env().geometry().slots();
+                            store(nextSlot, new byte[env().geometry().tagBytes()]);
                             return false;
                         }
                     }),
@@ -75,8 +75,8 @@ final class SaveBugs {
                     .inHooks(() -> new MteSwapTags() {
                         @Override
                         protected boolean store(int slot, byte[] tags) {
-                            boolean old = savedTags(slot) != null;
-                            return super.store(slot, tags) && !old;
+                            boolean hadTags = savedTags(slot) != null;
+                            return super.store(slot, tags) && !hadTags;
                         }
                     }),
             // Swap-out of a zero-filled page does not save its tags.

@@ -60,7 +60,7 @@ final class ServiceBugs {
                         @Override
                         protected void cleanData(int block) {}
                     })),
-            // Tag storage hooks keep an idle block under memory pressure.
+            // Tag storage hooks keep an unused block under memory pressure.
             storage("tagstorage-hooks-ignore-reclaim", "tag-storage+zap", "TeardownFreesAll")
                     .byProgress()
                     .in(hooked(() -> new CountedBlocks() {
@@ -102,7 +102,7 @@ final class ServiceBugs {
     private static class CountedBlocks extends MteSwapTags implements TagStorageHooks {
         private TagStorageEnv storage;
 
-        /** For each block, 0 if it is not taken, and else one more than the number of its pages. */
+        /** For each block, 0 if it is not taken, and else 1 plus the number of pages that keep their tags in it. */
         private long[] usersPlusOne;
 
         @Override
@@ -129,7 +129,9 @@ final class ServiceBugs {
             for (int pfn = head; pfn < head + pages; pfn++) {
                 cleanTags(pfn);
                 int block = storage.blockOf(pfn);
-                if (--usersPlusOne[block] == 1) {
+                usersPlusOne[block]--;
+                boolean wasLastUser = usersPlusOne[block] == 1;
+                if (wasLastUser) {
                     release(block);
                 }
             }

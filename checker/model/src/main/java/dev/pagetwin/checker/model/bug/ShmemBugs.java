@@ -102,6 +102,7 @@ final class ShmemBugs {
                         @Override
                         protected @Nullable Rejection canAllocSlot(int slot) {
                             Rejection rejection = super.canAllocSlot(slot);
+                            // Null means that the slot may be allocated.
                             return rejection == Rejection.SLOT_IN_USE ? null : rejection;
                         }
                     }),

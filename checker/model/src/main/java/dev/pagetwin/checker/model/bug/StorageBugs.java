@@ -24,7 +24,9 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Bugs in reserving and releasing dynamic tag storage.
+ * Bugs in reserving and releasing dynamic tag storage. A <i>block</i> of tag storage holds the tags of several pages,
+ * and may hold data while none of them is tagged. A page must <i>reserve</i>, or <i>claim</i>, its block before it uses
+ * tags. Until then its PTE is <i>waiting</i>: PROT_NONE, so that an access faults.
  *
  * <p>Each entry is a deliberate bug that the checker must find. The strings are the bug's id, the preset (machine and
  * operations) in which a search finds it, and the property that it violates; {@code AGREEMENT} means any difference
@@ -185,6 +187,7 @@ final class StorageBugs {
                     .in(Ptrace.class, k -> new Ptrace(k) {
                         @Override
                         protected @Nullable Rejection hasTagStorage(long pte) {
+                            // Null means that the read may go ahead.
                             return null;
                         }
                     }),
@@ -240,6 +243,7 @@ final class StorageBugs {
                     .in(TagStorage.class, k -> new TagStorage(k.geometry, k.tuning.claim(), k.frames) {
                         @Override
                         protected void invalidateTags(@PfnNo int pfn) {
+                            // Test whether the pages of this folio are the last users of its blocks.
                             boolean lastUser = visit(
                                     frames.head(pfn), frames.pages(pfn), (block, leaving) -> users(block) == leaving);
                             if (lastUser) {

@@ -49,6 +49,7 @@ public sealed interface ComparisonEvidence extends Evidence {
 
     /** The probe of a feature works only with the patch. */
     record GainedFeature(Feature feature, Capabilities.Reason onBase) implements ComparisonEvidence {
+        /** Whether the base has the feature, but refuses the probe's request on purpose. */
         boolean wasForbidden() {
             return onBase.cause() == Capabilities.Reason.Cause.FORBIDDEN;
         }
@@ -65,7 +66,8 @@ public sealed interface ComparisonEvidence extends Evidence {
     }
 
     /**
-     * A confirmed difference that the specification allows. {@code strict} stands for {@code --no-functional-change}.
+     * A confirmed difference between base and patch that the specification allows. {@code strict} is true if the user
+     * has given {@code --no-functional-change}.
      */
     record BehaviourChange(String test, String difference, String signature, boolean strict)
             implements ComparisonEvidence {

@@ -18,7 +18,7 @@ public sealed interface ExtentEvidence extends Evidence {
      * The counts of a search that has found no new failure.
      *
      * @param judgedTests the tests that ran to a verdict
-     * @param abandonedPrograms those of the {@code programs} that ended early, without a verdict
+     * @param abandonedPrograms how many programs have ended early, without a verdict
      * @param onlyReplays whether the search only replayed counterexamples, of which there may be few
      */
     record SearchExtent(long judgedTests, long programs, long abandonedPrograms, boolean onlyReplays)
@@ -26,6 +26,8 @@ public sealed interface ExtentEvidence extends Evidence {
         static final int MIN_TESTS = 100;
 
         public static SearchExtent of(Corpus corpus, List<Scheduler.Row> rows) {
+            // The corpus holds the transitions, each one call in one state. A row has the counts of one search
+            // strategy.
             Statistics counts = corpus.total().statistics();
             List<Transition> transitions = corpus.transitions();
             long abandoned = transitions.stream()
@@ -75,6 +77,7 @@ public sealed interface ExtentEvidence extends Evidence {
     /** The changed lines that have run, and the share that the user requires. */
     record LineCoverage(CoverageGate gate, CoverageReport report) implements ExtentEvidence {
         boolean fallsShort() {
+            // shortfall() says why the coverage is too low, or returns null if it is enough.
             return gate.shortfall(report) != null;
         }
 

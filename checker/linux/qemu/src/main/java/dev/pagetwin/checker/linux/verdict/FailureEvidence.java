@@ -45,8 +45,8 @@ public sealed interface FailureEvidence extends Evidence {
     }
 
     /**
-     * A run of a litmus test has met a new bug. The bug has its own result with the same signature, so the two count as
-     * one.
+     * A run of a litmus test has met a new bug. The bug has its own result with the same signature, so that the two
+     * results count as a single failure.
      */
     record BugInLitmusTest(String test, Bug bug, String signature) implements FailureEvidence {
 
@@ -61,7 +61,7 @@ public sealed interface FailureEvidence extends Evidence {
         }
     }
 
-    /** A failure with the series, whose base does not build or boot. */
+    /** A failure of the patched kernel that cannot be compared, because the base does not build or boot. */
     record FailureWithoutBase(TestResult failure) implements FailureEvidence {
 
         @Override

@@ -35,15 +35,15 @@ public sealed interface GuestEvidence extends Evidence {
     }
 
     /**
-     * The executor's requests at boot, such as writes to sysfs, that fail only with the patch. There is at least one.
+     * The executor's requests at boot, such as writes to sysfs, that fail only with the patch. The list is never empty.
      */
     record BootRegression(List<ExecutorError> errors) implements GuestEvidence {
         boolean onlyFilesAreMissing() {
             return errors.stream().allMatch(ExecutorError::isMissingFile);
         }
 
-        /** The error that the others most likely follow from. */
-        private ExecutorError first() {
+        /** The likely cause of the other errors: the first error that is not just a missing file. */
+        private ExecutorError likelyCause() {
             return errors.stream()
                     .filter(error -> !error.isMissingFile())
                     .findFirst()
@@ -57,16 +57,16 @@ public sealed interface GuestEvidence extends Evidence {
 
         @Override
         public String message() {
-            return first() + ", which succeeds on the base";
+            return likelyCause() + ", which succeeds on the base";
         }
 
         @Override
         public TestResult addDetails(TestResult result) {
             String others = errors.stream()
-                    .filter(error -> !error.equals(first()))
+                    .filter(error -> !error.equals(likelyCause()))
                     .map(error -> "also " + error)
                     .collect(Collectors.joining("\n"));
-            return result.withSignature(first().toString()).withDetail(others);
+            return result.withSignature(likelyCause().toString()).withDetail(others);
         }
     }
 

@@ -45,9 +45,9 @@ import java.util.List;
  * Decides the verdict of each observation ({@link Evidence}) of a run on a kernel. No other class chooses a verdict.
  *
  * <p>A row reads {@code when(kind, condition in words, predicate).then(verdict, reason)}. The first row that matches
- * decides. The last row of each kind has no condition, and is written {@code otherwise}, or {@code always} if it is the
- * only one. {@code thenKnown} marks a failure that is reported, but does not fail the run. A run has the worst verdict
- * of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
+ * decides. The last row of each kind has no condition, and is written {@code otherwise}, or {@code always} if the kind
+ * has no other row. {@code thenKnown} marks a failure that is reported, but does not fail the run. A run has the worst
+ * verdict of its results. {@code checker/linux/docs/verdicts.md} shows the same rows.
  *
  * <p>In the rows, "the base" is the kernel without the patch under test, a "baseline" is a list of known failures, and
  * a "probe" is a program that tests for a kernel feature.

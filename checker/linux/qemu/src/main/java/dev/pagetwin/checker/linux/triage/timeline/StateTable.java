@@ -28,10 +28,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * text, where the two kernels differ.
  *
  * @param steps the rows of each step, by the number of its last call. A step has rows for the pages that it has
- *     changed, and the last step for all pages in use. A step that was not read is missing.
+ *     changed. The last step has rows for all pages in use. A step that was not read is missing.
  * @param hasBase whether a base was read too
  * @param partial whether the program has more pages or calls than are read
- * @param gap a sentence that says from which call on a kernel could not be read; empty if each was read to the end
+ * @param gap a sentence that names the call at which reading a kernel's pages has stopped; empty if both kernels were
+ *     read to the end
  * @param notes sentences on what was not read, and why
  */
 public record StateTable(
@@ -43,8 +44,8 @@ public record StateTable(
     private static final int MAX_DIFFERENCES = 8;
 
     /**
-     * One row: the pages of one process that differ only in their frames and slots. The readings are those of the first
-     * page.
+     * One row: the pages of one process that differ only in their frame numbers and swap slots. The row shows the
+     * readings of its first page.
      *
      * @param pages such as {@code mm=A va=0-3}
      */
@@ -69,12 +70,12 @@ public record StateTable(
 
     /** A table without pages. The sentence says why. */
     public static StateTable unread(String why) {
-        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, "", List.of(why));
+        return new StateTable(new TreeMap<>(), /* hasBase= */ false, /* partial= */ true, /* gap= */ "", List.of(why));
     }
 
     /**
-     * Runs a failing program again on a kernel, and on its base if it has one. Whatever goes wrong in a guest becomes a
-     * note.
+     * Runs a failing program again on the tested kernel, and on the base if there is a base. Whatever goes wrong in a
+     * guest becomes a note.
      *
      * @param savedAfter the number of calls before the snapshot from which the failing run has started; 0 if it ran
      *     whole
@@ -89,7 +90,8 @@ public record StateTable(
         Timeline baseTimeline = base == null
                 ? Timeline.NONE
                 : new TimelineReader(plan, savedAfter, base).read(/* stallingCall= */ 0, stop);
-        // Without a base, the tested kernel itself may be a released one.
+        // Without a base, the tested kernel itself may be a released kernel. A timeline is "sensitive" if its runs have
+        // shown a possible security bug.
         Timeline released = base == null ? testedTimeline : baseTimeline;
         if (released.sensitive()) {
             return unread("The pages are not shown, since they may reveal a security bug of a released kernel.");
@@ -123,7 +125,9 @@ public record StateTable(
         return steps;
     }
 
-    /** A sentence that says from which call on a kernel could not be read; empty if it was read to the end. */
+    /**
+     * Returns a sentence that names the call at which reading a kernel has stopped; empty if it was read to the end.
+     */
     private static String describeGap(String kernel, Timeline timeline, ReadingPlan plan) {
         for (Pause pause : plan.pauses()) {
             if (!timeline.steps().containsKey(pause.last())) {
@@ -134,8 +138,8 @@ public record StateTable(
     }
 
     /**
-     * The pages that have changed between two calls. With {@code allInUse}, also the unchanged ones that are not
-     * <i>vacant</i>, that is, which have a PTE, folio or slot.
+     * The pages that have changed between two calls. With {@code allInUse}, unchanged pages are included too, unless
+     * they are <i>vacant</i>. A vacant page has no PTE, folio or slot.
      */
     private static SortedSet<PageAddress> changedPages(Timeline timeline, int previous, int call, boolean allInUse) {
         SortedSet<PageAddress> changed = new TreeSet<>();
@@ -153,7 +157,7 @@ public record StateTable(
         return changed;
     }
 
-    /** Groups the pages into rows of equal ones. */
+    /** Groups the pages into rows. Pages with an equal {@link RowKey} share a row. */
     private static List<PageRow> rows(
             SortedSet<PageAddress> shown, Map<PageAddress, PageReading> base, Map<PageAddress, PageReading> tested) {
         Map<RowKey, List<PageAddress>> groups = new LinkedHashMap<>();

@@ -28,8 +28,8 @@ import java.util.TreeSet;
  * Reads the {@link Timeline} of a failing program on one kernel: the state of its pages after each step.
  *
  * <p>Looking at pages takes guest time and makes PTEs young, which could shift a race or hide the bug. So each step
- * gets a run of its own. That run is exactly the failing one up to the step. It then makes <i>probes</i>, calls that
- * observe and read the pages, and is discarded.
+ * gets a run of its own. Up to that step, the run is exactly like the failing run. It then makes <i>probes</i>, calls
+ * that observe and read the pages, and is discarded.
  *
  * <p>The probes give what procfs shows. The <i>plugin</i>, our extension of QEMU, adds swap counts and saved tags from
  * the kernel's memory where it can. A {@link Pause} is the end of a step, and the {@link ReadingPlan} lists them.
@@ -88,7 +88,8 @@ final class TimelineReader {
 
     /** Reads the steps in their order, and stops with a note at the first one that cannot be read. */
     private void readSteps(Vm vm, int stallingCall, Stop stop) {
-        if (vm.slowBecause() != null) {
+        boolean lacksFastSnapshots = vm.slowBecause() != null;
+        if (lacksFastSnapshots) {
             notes.add("No page was read, since each call would cost a boot: " + vm.slowBecause() + ".");
             return;
         }
@@ -165,8 +166,8 @@ final class TimelineReader {
             Vma vma = pause.memory().vma(address.mm(), address.va());
             pages.put(address, words.reading(vma, contents.get(address), kernel.isFullyReadable()));
         });
-        // Look for leaked slots in the state after the step, and not in those after the probes. Only the former still
-        // lists the slots that the step's range of pages used before.
+        // Look for leaked slots in the state that the plugin has read directly after the step. That state still lists
+        // the slots that the step's pages used before. The states after the probes do not.
         GuestState state = trace.states().get(pause.first());
         if (state != null) {
             pages.put(PageAddress.NO_PTE, PageWords.leakedSlots(state, kernel.isFullyReadable()));
@@ -182,6 +183,7 @@ final class TimelineReader {
         Map<PageAddress, Integer> callNumbers = new HashMap<>();
         observed.forEach((address, words) -> {
             Call read = address.call(CallType.READ);
+            // Add a read only if the specification defines its result.
             if (words.isReadable() && pause.memory().defines(read)) {
                 probes.add(read);
                 callNumbers.put(address, pause.last() + probes.size());
@@ -209,8 +211,8 @@ final class TimelineReader {
     }
 
     /**
-     * Inserts probes into the program after a step. The later calls never run, but must stay: the executor starts a
-     * program differently if it contains a race.
+     * Inserts probes into the program after a step. The later calls never run, but must stay: the executor, our program
+     * in the guest, starts a program differently if it contains a race.
      */
     private Program withProbesAfter(List<Call> probes, Pause pause) {
         List<Call> calls = new ArrayList<>(program.calls());
