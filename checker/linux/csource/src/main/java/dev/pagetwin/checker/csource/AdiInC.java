@@ -32,16 +32,17 @@ import run.endive.runtime.Memory;
  * <p>The kernel keeps the saved tags in tag buffers. Each mm has a page of descriptors, and each descriptor assigns one
  * buffer to a range of virtual addresses.
  *
- * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one for each <em>granule</em>. If a
- * page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule {@code b % granules}.
+ * <p>The C code sees one tag for each <em>block</em> of a page, and the model has one tag for each <em>granule</em>. If
+ * a page has more blocks than granules, the granules repeat: block {@code b} has the tag of granule
+ * {@code b % granules}.
  */
 final class AdiInC extends Adi {
-    /** The bytes that one tag covers. The hardware has 64, but the model's pages are smaller too. */
+    /** The bytes that one tag covers. Real hardware has 64-byte blocks. Ours are smaller, like the model's pages. */
     private static final int BLOCK_BYTES = 8;
 
     /**
-     * The fewest blocks in a page. A byte holds two tags, so the tags of such a page take {@link #BLOCK_BYTES} bytes.
-     * With fewer, the kernel would round the size of a small tag buffer down to zero.
+     * The fewest blocks in a page. A byte holds two tags, so the tags of the smallest page take {@link #BLOCK_BYTES}
+     * bytes. With fewer blocks, the kernel would round the size of a small tag buffer down to zero.
      */
     private static final int MIN_BLOCKS = 2 * BLOCK_BYTES;
 
@@ -52,7 +53,7 @@ final class AdiInC extends Adi {
     private static final int SPARE_HEAP = 0x10000;
 
     /** A scratch PFN outside the model. Restoring to it reveals the tags saved for an address. */
-    private static final int SCRATCH = 1 << 16;
+    private static final int SCRATCH_PFN = 1 << 16;
 
     /** {@code ASI_MCD_REAL}: the address space identifier (ASI) with which a load or store reaches the tags. */
     private static final int TAG_ASI = 0x90;
@@ -86,7 +87,7 @@ final class AdiInC extends Adi {
     private boolean reportsLeaks = true;
     /** A buffer for the tags of one page of the model, two granules to a byte. */
     private byte[] packedTags = new byte[0];
-    /** The tags that were last restored to the page {@link #SCRATCH}, two granules to a byte. */
+    /** The tags that were last restored to the page {@link #SCRATCH_PFN}, two granules to a byte. */
     private byte[] scratchTags = new byte[0];
 
     /**
@@ -95,7 +96,7 @@ final class AdiInC extends Adi {
      */
     private final Map<Integer, byte[]> pendingBlockTags = new HashMap<>();
 
-    @SuppressWarnings("nullness:method.invocation") // the texts of locks are read only in a hook
+    @SuppressWarnings("nullness:method.invocation") // the lambda only runs in a hook, after construction
     AdiInC(SourceCompiler compiler) {
         this.compiler = compiler;
         this.locks = new LocksInC(text -> sandbox().memory().readCString(text));
@@ -171,14 +172,17 @@ final class AdiInC extends Adi {
     }
 
     /**
-     * Implements the functions that the C code imports. Those named {@code pt_asm_*} replace inline assembly (see
-     * {@link AsmCalls}), and {@code done} is called at the end of each hook.
+     * Implements the functions that the C code imports. The functions named {@code pt_asm_*} replace inline assembly
+     * (see {@link AsmCalls}), and {@code done} is called at the end of each hook. The handler of a void function
+     * returns 0.
      */
     private Map<String, WasmInstance.ImportHandler> importHandlers() {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("alloc", args -> alloc((int) args[0]));
         handlers.put("free", args -> {
-            locks.freed((int) args[0], heap().free((int) args[0]));
+            int address = (int) args[0];
+            int freedBytes = heap().free(address);
+            locks.freed(address, freedBytes);
             return 0;
         });
         handlers.put(
@@ -206,9 +210,11 @@ final class AdiInC extends Adi {
     /** Allocates from the C heap. Returns the address, or 0 (NULL) for an injected failure. */
     private long alloc(int bytes) {
         if (!saving && !inspecting) {
+            // Tell the coverage report that the failure of this allocation is never tested.
             compiler.coverage().substituted(Substitution.RELIABLE_ALLOCATION);
         }
-        if (saving && !env().allocTagBuffer()) {
+        boolean injectsFailure = saving && !env().allocTagBuffer();
+        if (injectsFailure) {
             return 0;
         }
         int address = heap().alloc(bytes);
@@ -241,7 +247,7 @@ final class AdiInC extends Adi {
     }
 
     private byte tagInModel(int pfn, int block) {
-        if (pfn == SCRATCH) {
+        if (pfn == SCRATCH_PFN) {
             return 0;
         }
         int granule = block % env().geometry().granules();
@@ -267,7 +273,7 @@ final class AdiInC extends Adi {
     private byte[] blocksOf(int pfn) {
         int granules = env().geometry().granules();
         byte[] blocks = new byte[(1 << pageShift(granules)) / BLOCK_BYTES];
-        if (pfn != SCRATCH) {
+        if (pfn != SCRATCH_PFN) {
             env().readTags(Ids.pfn(pfn), packedTags);
             for (int block = 0; block < blocks.length; block++) {
                 int granule = block % granules;
@@ -280,12 +286,12 @@ final class AdiInC extends Adi {
     /** Hands a page's new tags to the model. All blocks that stand for one granule must agree. */
     private void writeBack(int pfn, byte[] blocks) {
         int granules = env().geometry().granules();
-        byte[] page = pfn == SCRATCH ? scratchTags : packedTags;
+        byte[] page = pfn == SCRATCH_PFN ? scratchTags : packedTags;
         Arrays.fill(page, (byte) 0);
         for (int granule = 0; granule < granules; granule++) {
             NibbleTags.set(page, /* base= */ 0, granule, blocks[granule]);
         }
-        if (pfn == SCRATCH) {
+        if (pfn == SCRATCH_PFN) {
             return;
         }
         for (int block = granules; block < blocks.length; block++) {
@@ -311,7 +317,7 @@ final class AdiInC extends Adi {
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         saving = true;
         try {
-            // try_to_unmap_one takes only a negative result for a failure.
+            // As in try_to_unmap_one, only a negative result means failure.
             return (int) call("save", mm, va, pfn) >= 0;
         } finally {
             saving = false;
@@ -350,7 +356,7 @@ final class AdiInC extends Adi {
         }
         inspecting = true;
         Arrays.fill(scratchTags, (byte) 0);
-        heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH)));
+        heap().rollBack(() -> sandbox().inspect(() -> call("restore", mm, va, SCRATCH_PFN)));
         inspecting = false;
         for (int i = 0; i < out.length; i++) {
             out[i] = (byte) NibbleTags.get(scratchTags, /* base= */ 0, i);
@@ -382,7 +388,8 @@ final class AdiInC extends Adi {
     }
 
     /**
-     * Reports each descriptor that counts more users than its range has swap or migration entries.
+     * Reports the descriptors whose user count is too high. Each user should be one swap or migration entry in the
+     * descriptor's address range.
      *
      * @throws Trap if the C code crashes or hangs
      */

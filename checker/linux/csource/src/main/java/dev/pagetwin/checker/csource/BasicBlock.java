@@ -9,7 +9,8 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * A run of statements in a C function that execute together. {@link SourceCoverage} puts one probe into each block.
+ * A run of statements in a C function that execute together. {@link SourceCoverage} inserts one call at the start of
+ * each block, to record that the block ran.
  *
  * <p>A block begins at the start of the function, after a branch or a label, or after the end of a branch. A
  * {@link Unit} is one piece of parsed source, such as a statement, the header of an {@code if}, or a closing brace.
@@ -27,6 +28,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
         // The nesting depths of the open do loops. The "while" that ends such a loop begins no block.
         Deque<Integer> depthsOfDo = new ArrayDeque<>();
         List<String> guard = List.of();
+        // Whether the next statement continues the last block.
         boolean inSameBlock = true;
         boolean followsControlHeader = false;
         for (int i = 1; i < body.size(); i++) {
@@ -50,6 +52,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
             if (unit.is(Kind.CONTROL, Kind.LABEL, Kind.CLOSE, Kind.CONDITIONAL)) {
                 inSameBlock = false;
             }
+            // A preprocessor line between an "if" and its body does not separate the two.
             if (!keyword.equals("#")) {
                 followsControlHeader = unit.is(Kind.CONTROL);
             }
@@ -57,7 +60,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
         return blocks;
     }
 
-    /** The nearest earlier block that is not nested more deeply than the one at this index. */
+    /** Returns the block that leads to block {@code index}: the nearest earlier block with the same or less nesting. */
     static BasicBlock leadingTo(List<BasicBlock> blocks, int index) {
         int earlier = index - 1;
         while (earlier > 0 && blocks.get(earlier).depth() > blocks.get(index).depth()) {
@@ -76,8 +79,8 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
 
     /** The text to insert after {@link #before}, so that the block begins with a call. */
     String prefix(String call) {
-        // A body without braces must stay one statement. "if (call, 0) ; else BODY" is one, always runs BODY, and
-        // cannot capture the else of an outer branch.
+        // A body without braces must stay one statement. "if (call, 0) ; else BODY" is a single statement. It always
+        // runs BODY, and it cannot capture the else of an outer branch.
         return isBody ? " if (" + call + ", 0) ; else " : " " + call + ";";
     }
 
@@ -88,7 +91,7 @@ record BasicBlock(Unit before, List<String> guard, boolean isBody, List<Unit> un
         return words;
     }
 
-    /** Whether the block runs only after a warning or a crash. No run that passes reaches such code. */
+    /** Whether the block runs only after a warning or a crash. A passing test never reaches the block. */
     boolean followsAssertion() {
         return guard.stream().anyMatch(word -> word.matches("(VM_)?WARN(_\\w+)?"))
                 || units.stream()

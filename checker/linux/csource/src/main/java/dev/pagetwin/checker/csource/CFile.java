@@ -30,7 +30,7 @@ final class CFile {
     /** A name before a parenthesis. The first in a signature is the function's name. */
     private static final Pattern FUNCTION = Pattern.compile("(\\w+)\\s*\\(");
     /** A variable that a macro defines, such as {@code static DEFINE_XARRAY(mte_pages);}. The group is its name. */
-    private static final Pattern MACRO =
+    private static final Pattern VARIABLE_FROM_MACRO =
             Pattern.compile("^(?:static\\s+)?\\w+\\(\\s*(?:.*,\\s*)?(\\w+)\\s*[,)].*", Pattern.DOTALL);
     /** A plain variable, such as {@code int counts[4] = ...;}. The group is its name. */
     private static final Pattern VARIABLE =
@@ -69,23 +69,24 @@ final class CFile {
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
             if (line.equals("{")) {
-                // The body of a function.
+                // The body of a function. Its head is the lines from start to this brace. Skip to its end.
                 int end = i;
                 while (end < lines.size() - 1 && !lines.get(end).startsWith("}")) {
                     end++;
                 }
-                addPart(start, end, i, /* function= */ true);
+                addPart(start, end, /* headEnd= */ i, /* function= */ true);
                 i = end;
                 start = end + 1;
             } else if (line.isBlank() || line.startsWith("#") || line.endsWith("*/")) {
                 start = i + 1;
             } else if (opensType(line)) {
+                // Types are not recorded, so skip to the closing brace.
                 while (i < lines.size() - 1 && !lines.get(i).startsWith("}")) {
                     i++;
                 }
                 start = i + 1;
             } else if (endsVariable(lines, i)) {
-                addPart(start, i, i + 1, /* function= */ false);
+                addPart(start, i, /* headEnd= */ i + 1, /* function= */ false);
                 start = i + 1;
             }
         }
@@ -97,7 +98,7 @@ final class CFile {
         return !isIndented && line.endsWith("{") && !line.contains("=");
     }
 
-    /** Whether a line ends with a semicolon, or ends a macro call that a blank line follows. */
+    /** Whether a line ends with a semicolon, or is the end of a macro call and is followed by a blank line. */
     private static boolean endsVariable(List<String> lines, int index) {
         String line = lines.get(index);
         boolean nextIsBlank = index + 1 < lines.size() && lines.get(index + 1).isBlank();
@@ -119,7 +120,7 @@ final class CFile {
     }
 
     private static @Nullable String variableName(String definition) {
-        Matcher macro = MACRO.matcher(definition);
+        Matcher macro = VARIABLE_FROM_MACRO.matcher(definition);
         if (macro.matches()) {
             return macro.group(1);
         }
@@ -174,7 +175,7 @@ final class CFile {
         return names;
     }
 
-    /** All words of the file. */
+    /** The texts of all tokens of the file. */
     Set<String> words() {
         return Set.copyOf(parsed.words());
     }
@@ -203,13 +204,14 @@ final class CFile {
     }
 
     /**
-     * Returns the text with only these functions, all that they refer to, and the global variables, which a header may
-     * use. The lines of other definitions are left blank, so line numbers stay the same.
+     * Returns the text of the file, cut down to these functions and every definition that they use. Global variables
+     * are kept too, because a header may use them. The lines of other definitions are left blank, so line numbers stay
+     * the same.
      */
     String only(Set<String> functions) {
         Set<Part> kept = new HashSet<>();
         Set<String> wanted = new HashSet<>(functions);
-        // Each kept definition makes the names in it wanted too. Repeat until that adds nothing.
+        // When a definition is kept, the names that it uses become wanted too. Repeat until that adds nothing.
         boolean keptMore = true;
         while (keptMore) {
             keptMore = false;

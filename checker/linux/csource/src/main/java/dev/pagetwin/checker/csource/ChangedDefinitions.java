@@ -12,9 +12,9 @@ import java.util.Set;
 /**
  * Finds the macros, constants and variables that a patch adds or changes, and tells which of them no test has used.
  *
- * <p>A definition has no code that a coverage probe could see. So it counts as tested once a block has run that
- * mentions it, either directly or through other definitions. {@link SourceCoverage} supplies the tokens of those
- * blocks.
+ * <p>A definition has no code of its own, so line coverage cannot see it. It counts as tested when a basic block that
+ * mentions it has run. The block may also mention it indirectly, through other definitions. {@link SourceCoverage}
+ * supplies the tokens of the blocks that ran.
  */
 final class ChangedDefinitions {
     private record Definition(Path file, Unit unit) {}
@@ -24,7 +24,7 @@ final class ChangedDefinitions {
     /** The definitions of all compiled files. */
     private final List<Unit> allDefinitions = new ArrayList<>();
 
-    /** The macros that the preprocessor has met, without white space. Those behind a false {@code #if} are absent. */
+    /** The macros that the preprocessor has met, without white space. Macros behind a false {@code #if} are absent. */
     private final Set<String> activeMacros = new HashSet<>();
 
     ChangedDefinitions(List<PatchedSources.Change> changes) {
@@ -34,6 +34,7 @@ final class ChangedDefinitions {
             List<Unit> units = change.after().units();
             for (int i = 0; i < units.size(); i++) {
                 Unit unit = units.get(i);
+                // Below, remove() succeeds if the unpatched file had the same definition.
                 boolean isGuard = i > 0 && isIncludeGuard(units.get(i - 1), unit);
                 if (unit.is(Unit.Kind.DEFINITION) && !oldUnits.remove(unit.words()) && !isType(unit) && !isGuard) {
                     changed.add(new Definition(change.copy(), unit));
@@ -53,16 +54,16 @@ final class ChangedDefinitions {
 
     /** Whether the two units are {@code #ifndef NAME} and {@code #define NAME}. */
     private static boolean isIncludeGuard(Unit previous, Unit unit) {
-        return compact(previous).equals("#ifndef" + unit.name())
-                && compact(unit).equals("#define" + unit.name());
+        return withoutSpaces(previous).equals("#ifndef" + unit.name())
+                && withoutSpaces(unit).equals("#define" + unit.name());
     }
 
-    private static String compact(Unit unit) {
-        return compact(String.join("", unit.words()));
+    private static String withoutSpaces(Unit unit) {
+        return withoutSpaces(String.join("", unit.words()));
     }
 
     /** Removes white space and line continuations, so that texts can be compared whatever their layout. */
-    private static String compact(String code) {
+    private static String withoutSpaces(String code) {
         return code.replaceAll("[\\s\\\\]", "");
     }
 
@@ -70,14 +71,14 @@ final class ChangedDefinitions {
         return changed.isEmpty();
     }
 
-    /** Learns the definitions of a file that is compiled, since one may use another. */
+    /** Learns the definitions of a file that is compiled, since they may use a changed definition. */
     void learn(SourceFile file) {
         file.units().stream().filter(unit -> unit.is(Unit.Kind.DEFINITION)).forEach(allDefinitions::add);
     }
 
     /** Takes the output of the preprocessor, with its {@code #define} lines. */
     void preprocessed(String text) {
-        text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(compact(line)));
+        text.lines().filter(line -> line.startsWith("#define")).forEach(line -> activeMacros.add(withoutSpaces(line)));
     }
 
     /** The names through which code can use a changed definition. */
@@ -87,7 +88,7 @@ final class ChangedDefinitions {
         return names;
     }
 
-    /** The definition's name, and those of all definitions that use it, directly or not. */
+    /** The definition's name, and the names of all definitions that use it, directly or not. */
     private Set<String> namesOf(Definition definition) {
         Set<String> names = new HashSet<>(Set.of(definition.unit().name()));
         boolean grew = true;
@@ -107,7 +108,7 @@ final class ChangedDefinitions {
         List<String> labels = new ArrayList<>();
         for (Definition definition : changed) {
             Unit unit = definition.unit();
-            boolean active = !isMacro(unit) || activeMacros.contains(compact(unit));
+            boolean active = !isMacro(unit) || activeMacros.contains(withoutSpaces(unit));
             boolean used = active && !Collections.disjoint(namesOf(definition), wordsThatRan);
             if (!used && files.contains(definition.file())) {
                 labels.add(unit.name() + " (" + definition.file().getFileName() + ":" + unit.first() + ")");

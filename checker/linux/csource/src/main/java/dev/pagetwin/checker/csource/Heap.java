@@ -14,7 +14,7 @@ import run.endive.runtime.Memory;
  * <p>{@link #save} works like a copying garbage collector:
  *
  * <ol>
- *   <li>It records each word of the global variables that has changed since boot.
+ *   <li>It records each 32-bit word of the global variables that has changed since boot.
  *   <li>A word that points into an allocation counts as a pointer. That allocation is queued and gets the next free
  *       address of a compacted heap. The word is recorded with the new address.
  *   <li>It records the queued allocations in the same way, which may queue more.
@@ -22,11 +22,12 @@ import run.endive.runtime.Memory;
  * </ol>
  *
  * <p>So two states that differ only in the addresses of their allocations have equal snapshots. The unusual
- * {@link #BASE} makes it unlikely that data is mistaken for a pointer. Such a mistake would corrupt the restored state,
- * which the search detects.
+ * {@link #BASE} makes it unlikely that data is mistaken for a pointer. If that happened, the restored state would be
+ * corrupt, and the search would detect it.
  *
- * <p>A snapshot has these 64-bit words: the number of changed global words; for each of them, its offset in the high
- * half and its value in the low half; and for each allocation, its size in bytes followed by its contents.
+ * <p>A snapshot is an array of longs, in three sections. First comes the number of changed global words. Then each
+ * changed global word has one long, with its offset in the high half and its value in the low half. Last, each
+ * allocation has its size in bytes, followed by its contents.
  */
 final class Heap {
     /** Where a pointer that is stored in an allocation may point. A global may always point anywhere. */
@@ -92,10 +93,14 @@ final class Heap {
         this.globalsStart = globalsStart;
         this.sizeAt = new int[bytes / CHUNK_BYTES];
         this.newAddressAt = new int[bytes / CHUNK_BYTES];
-        int globalBytes = (globalsEnd - globalsStart + Integer.BYTES - 1) & -Integer.BYTES; // rounded up to whole words
+        int globalBytes = roundUpToWords(globalsEnd - globalsStart);
         this.globalsAtBoot = memory.readBytes(globalsStart, globalBytes);
     }
 
+    private static int roundUpToWords(int bytes) {
+        return (bytes + Integer.BYTES - 1) & -Integer.BYTES;
+    }
+    
     /** First-fit {@code kzalloc}. Returns 0 if the heap is full. */
     int alloc(int bytes) {
         int chunksNeeded = chunksFor(bytes);
@@ -212,17 +217,18 @@ final class Heap {
 
     /** Reports the first allocation that the snapshot has not reached, or frees them all if leaks are ignored. */
     private void handleLeaks() {
+        // The queue holds every allocation that was reached, so any further live allocation has leaked.
         while (queueLength != liveAllocations) {
-            int lost = 0;
-            while (!startsAllocation(lost) || newAddressAt[lost] != 0) {
-                lost++;
+            int leakedChunk = 0;
+            while (!startsAllocation(leakedChunk) || newAddressAt[leakedChunk] != 0) {
+                leakedChunk++;
             }
             if (reportsLeaks) {
                 throw new Trap(
-                        "a block of " + sizeAt[lost] + " bytes is leaked: unreachable and never freed",
+                        "a block of " + sizeAt[leakedChunk] + " bytes is leaked: unreachable and never freed",
                         new LostMemory());
             }
-            free(addressOf(lost));
+            free(addressOf(leakedChunk));
         }
     }
 
@@ -271,10 +277,13 @@ final class Heap {
             chunk--;
         }
         int offset = word - addressOf(chunk);
-        if (offset >= sizeAt[chunk] || (offset > 0 && allowed == PointerTargets.TO_START)) {
+        boolean pointsPastEnd = offset >= sizeAt[chunk];
+        boolean isForbiddenInteriorPointer = offset > 0 && allowed == PointerTargets.TO_START;
+        if (pointsPastEnd || isForbiddenInteriorPointer) {
             return word;
         }
-        if (newAddressAt[chunk] == 0) {
+        boolean isFirstVisit = newAddressAt[chunk] == 0;
+        if (isFirstVisit) {
             if (queueLength == queue.length) {
                 queue = Arrays.copyOf(queue, 2 * queueLength);
             }
@@ -285,7 +294,7 @@ final class Heap {
         return newAddressAt[chunk] + offset;
     }
 
-    /** Restores a snapshot from {@link #save}. A single zero word is the initial state. */
+    /** Restores a snapshot from {@link #save}. The snapshot {@code {0}} is the state at boot. */
     void load(long[] saved) {
         memory.write(globalsStart, globalsAtBoot, 0, globalsAtBoot.length);
         int changedGlobals = (int) saved[0];

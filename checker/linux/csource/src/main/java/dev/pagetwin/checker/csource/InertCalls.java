@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
  * Finds calls of kernel functions whose effect the model cannot see, such as barriers and cache flushes.
  *
  * <p>These calls are <em>inert</em>: their stubs do nothing, or the model does their work anyway. A patch that removes
- * one would pass every test, even if it breaks a real kernel. So {@link SourceCoverage} reports such a change as
- * untested.
+ * an inert call would pass every test, even if it breaks a real kernel. So {@link SourceCoverage} reports the removal
+ * as untested.
  */
 final class InertCalls {
     /** The names of the inert functions. The optional quote also finds an instruction in inline assembly. */
@@ -32,12 +32,12 @@ final class InertCalls {
      *
      * @param depth the number of branches and loops around it
      * @param earlier the functions that are called before it in its own function
-     * @param later those that are called after it
+     * @param later the functions that are called after it
      */
     private record Site(List<String> words, int depth, Set<String> earlier, Set<String> later) {
         /**
-         * Whether a statement of the patched file is this one, unmoved: the same tokens at the same depth, and no other
-         * call has changed from one side of it to the other.
+         * Whether {@code patched} is this same statement, and has not moved. It must have the same tokens and the same
+         * depth. Also, no call that came before the statement may now come after it, or the reverse.
          */
         boolean isKeptAs(Site patched) {
             return words.equals(patched.words)
@@ -65,11 +65,12 @@ final class InertCalls {
     }
 
     /**
-     * The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. No run can show the
-     * harm of either.
+     * The inert calls that a patch removes, edits or moves, and the weaker flushes that it adds. Tests on the model
+     * cannot detect that these changes are harmful.
      */
     static List<String> weakenedBy(SourceFile before, SourceFile after) {
-        // Each occurrence on one side cancels one on the other, which leaves the removed calls and the added flushes.
+        // Two multiset differences: the inert calls before the patch minus the calls after it, and the weaker flushes
+        // after the patch minus the flushes before it.
         List<String> names = findNames(INERT, tokensOfCode(before));
         findNames(INERT, tokensOfCode(after)).forEach(names::remove);
         List<String> flushes = findNames(WEAKER_FLUSH, tokensOfCode(after));
@@ -104,7 +105,7 @@ final class InertCalls {
         Set<String> names = new HashSet<>();
         for (Unit unit : units) {
             List<String> words = unit.words();
-            // The first word of a branch or a loop is a keyword.
+            // A name before "(" is a call. Start one word later in a branch or loop, so that "if (" is not counted.
             for (int index = unit.is(Unit.Kind.CONTROL) ? 2 : 1; index < words.size(); index++) {
                 if (words.get(index).equals("(") && words.get(index - 1).matches("\\w+")) {
                     names.add(words.get(index - 1));

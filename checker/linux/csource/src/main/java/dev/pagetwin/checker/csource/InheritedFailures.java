@@ -44,12 +44,14 @@ public final class InheritedFailures {
 
     /** Whether the base fails these steps too. If so, the failure is remembered. Any thread may ask. */
     public boolean setsAside(Bounds bounds, Compare compare, List<Op> ops, Divergence failure) {
+        // A divergence is the first failure of a run, or null. Its broken() lists the properties that it violates.
         Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
         if (baseFailure != null
                 && isLeak(baseFailure)
                 && !isSame(baseFailure, failure)
                 && !failure.broken().equals(List.of(LEAK))) {
-            // A leak changes nothing that a program reads, so it must not excuse what goes wrong beside it or later.
+            // The base only leaks, but the patched code has a different failure. A leak does not change what a program
+            // reads, so it cannot explain that failure. Run the base again without leak checks.
             baseFailure = Run.of(bounds, base.ignoringLeaks(), compare, ops).divergence();
         }
         if (baseFailure != null && baseFailure.step() < failure.step()) {
@@ -72,7 +74,7 @@ public final class InheritedFailures {
         }
     }
 
-    /** Whether the patched code fails at the base's step, and breaks nothing more there. */
+    /** Whether both versions fail at the same step, and the patched code breaks no property that the base keeps. */
     private static boolean isSame(Divergence baseFailure, Divergence failure) {
         return baseFailure.step() == failure.step()
                 && isCrash(baseFailure) == isCrash(failure)
@@ -94,7 +96,8 @@ public final class InheritedFailures {
     }
 
     /**
-     * Whether the last step has a race that makes the base fail in the same way, if it is timed differently.
+     * Whether the base has the same failure when the race in the last step is timed differently. A race is an access by
+     * another CPU in the middle of a step.
      *
      * <p>A race is timed by counting the accesses to PTEs, so a patch that adds or removes accesses shifts the count.
      * This method therefore tries the base's last step with the race at each possible moment.
@@ -106,18 +109,19 @@ public final class InheritedFailures {
             return false;
         }
         List<Op> steps = new ArrayList<>(ops.subList(0, ops.size() - 1));
+        // Run the earlier steps without their races, to get the state before the last step.
         steps.replaceAll(Raced::without);
         LiveRun run = new LiveRun(new Twin(bounds, base, compare, Observer.NONE));
         steps.forEach(run::take);
         if (run.hasFailed()) {
             return false;
         }
-        Op worst = new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
-        PteRace lost = Raced.accessDuring(worst);
-        if (lost == null || lost.access() != race.access()) {
+        Op failingStep = new RaceSweep(bounds, base, compare).withFailingRace(steps, run.machine(), Raced.without(last));
+        PteRace baseRace = Raced.accessDuring(failingStep);
+        if (baseRace == null || baseRace.access() != race.access()) {
             return false;
         }
-        steps.add(worst);
+        steps.add(failingStep);
         Divergence baseFailure = Run.of(bounds, base, compare, steps).divergence();
         return baseFailure != null && nameOf(baseFailure).equals(nameOf(failure));
     }
@@ -127,12 +131,18 @@ public final class InheritedFailures {
         return List.copyOf(baseFailures);
     }
 
-    /** Whether a leak was set aside. It has ended its run, which might have met a bug of the patch later. */
+    /**
+     * Whether a leak was set aside. The leak ended its test early, so that test may have missed a later bug of the
+     * patch.
+     */
     public boolean hasLeak() {
         return baseLeaks;
     }
 
-    /** The failures that only the patched code was seen to have, but in steps in which the base fails earlier. */
+    /**
+     * Describes the failures that may or may not be the patch's fault. Only the patched code had them, but in the same
+     * tests the base had already failed at an earlier step.
+     */
     public List<String> undecided() {
         return maskedByBase.stream()
                 .filter(name -> !baseFailures.contains(name))

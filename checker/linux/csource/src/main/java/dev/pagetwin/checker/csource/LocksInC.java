@@ -22,36 +22,38 @@ final class LocksInC {
     /** The place of a lock order that was loaded from a snapshot, which does not keep places. */
     private static final int NO_PLACE = 0;
 
-    private final IntFunction<String> strings;
+    private final IntFunction<String> readCString;
     private final LockRules rules;
 
-    /** @param strings reads a C string */
-    LocksInC(IntFunction<String> strings) {
-        this.strings = strings;
-        this.rules = new LockRules(taken -> describe(strings, (int) taken.place()));
+    /** @param readCString reads a C string */
+    LocksInC(IntFunction<String> readCString) {
+        this.readCString = readCString;
+        this.rules = new LockRules(taken -> describe(readCString, (int) taken.place()));
     }
 
-    private static String describe(IntFunction<String> strings, int place) {
-        return place == NO_PLACE ? "a lock" : strings.apply(place).replaceFirst("^&", "");
+    private static String describe(IntFunction<String> readCString, int place) {
+        return place == NO_PLACE ? "a lock" : readCString.apply(place).replaceFirst("^&", "");
     }
 
     /**
      * Takes a lock. Returns 0 if a trylock finds it held, and else 1.
      *
      * @param place the address of a text such as {@code &pool_lock at pool.c:31}
-     * @param counts false for a call that only reads the state for the checker
+     * @param counts whether the call counts for the lock rules; false if it only reads the state for the checker
      * @throws Trap if the lock is held already, or the order is wrong
      */
     long lock(int address, int how, int place, boolean counts) {
         boolean shared = (how & SHARED) != 0;
         boolean waits = (how & TRY) == 0;
-        if (rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()))) {
+        // Only a read lock can be taken again while it is held, and only for reading.
+        boolean conflictsWithHeldLock = rules.holdsAny(taken -> taken.lock().equals(address) && !(shared && taken.shared()));
+        if (conflictsWithHeldLock) {
             if (waits) {
-                throw new Trap("deadlock: takes " + describe(strings, place) + ", which it holds already");
+                throw new Trap("deadlock: takes " + describe(readCString, place) + ", which it holds already");
             }
             return 0;
         }
-        // RCU has no address, and no task can keep another out of it.
+        // A trylock may also fail because another task holds the lock. That cannot happen with RCU, whose address is 0.
         if (!waits && counts && address != 0 && rules.isBusy(new Taken(address, place, shared))) {
             return 0;
         }
@@ -59,10 +61,12 @@ final class LocksInC {
         return 1;
     }
 
-    /** @throws Trap if the lock is not held */
+    /** Releases a lock. The result, always 0, is unused.
+     *
+     * @throws Trap if the lock is not held */
     long unlock(int address, int place) {
         if (!rules.release(address)) {
-            throw new Trap("releases a lock that is not held: " + describe(strings, place));
+            throw new Trap("releases a lock that is not held: " + describe(readCString, place));
         }
         return 0;
     }
@@ -80,7 +84,7 @@ final class LocksInC {
         }
     }
 
-    /** Forgets the locks in a block that is freed, since its address will be another lock's. */
+    /** Forgets the locks in a block that is freed, since another lock may later get the same address. */
     void freed(int address, int bytes) {
         rules.forget(lock -> (int) lock >= address && (int) lock < address + bytes);
     }
@@ -90,6 +94,7 @@ final class LocksInC {
      * locks are kept.
      */
     long[] save(long[] heap) {
+        // The lambda gives the key under which a lock is saved, or null to leave it out. Globals lie below the heap.
         return LockOrderWords.append(heap, rules, lock -> (int) lock < Heap.BASE ? Long.valueOf((int) lock) : null);
     }
 

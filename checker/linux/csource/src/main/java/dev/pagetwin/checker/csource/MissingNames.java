@@ -25,11 +25,11 @@ final class MissingNames {
     private static final Pattern IMPLICIT =
             Pattern.compile("(.*:\\d+):\\d+: warning: call to undeclared \\w* ?function '(\\w+)'.*");
 
-    /** The first line about each name that a header can supply. */
+    /** Maps each missing name to the first message about it. The user can define these names in a header. */
     private final Map<String, String> names = new LinkedHashMap<>();
 
-    /** The lines about what no header can supply. */
-    private final Set<String> others = new LinkedHashSet<>();
+    /** The messages about problems that no header can fix, such as a missing member of a struct. */
+    private final Set<String> unfixableLines = new LinkedHashSet<>();
 
     /**
      * Records a missing name.
@@ -43,12 +43,12 @@ final class MissingNames {
     }
 
     void addOther(String line) {
-        others.add(line);
+        unfixableLines.add(line);
     }
 
     /**
-     * Records and returns the undeclared identifiers that are really types: those with which a declaration in
-     * {@code text} begins, as {@code foo_t} does in {@code foo_t *x}.
+     * Records and returns the undeclared identifiers that are really types. An identifier is a type if a declaration in
+     * {@code text} begins with it, as with {@code foo_t} in {@code foo_t *x}.
      */
     Set<String> addTypes(List<String> diagnostics, String text) {
         Set<String> types = new LinkedHashSet<>();
@@ -69,8 +69,8 @@ final class MissingNames {
     /**
      * Records the missing names that the compiler's errors and warnings mention.
      *
-     * @param file the user's file. Undeclared calls count only there, since the tree's headers have many in unused
-     *     functions
+     * @param file the user's file. Undeclared calls count only there, since the tree's headers have many undeclared
+     *     calls in functions that are never used
      * @param defined the functions that the linker will find
      */
     void addDiagnostics(List<String> diagnostics, String file, Set<String> defined) {
@@ -80,7 +80,7 @@ final class MissingNames {
             if (named.find() && StubLimits.isUndeclaredGlobal(line)) {
                 names.putIfAbsent(String.valueOf(named.group(1)), line);
             } else if (MEMBER.matcher(line).find()) {
-                others.add(line);
+                unfixableLines.add(line);
             } else if (implicit.matches() && line.startsWith(file + ":")) {
                 String name = String.valueOf(implicit.group(2));
                 if (!defined.contains(name)) {
@@ -91,13 +91,15 @@ final class MissingNames {
     }
 
     boolean isEmpty() {
-        return names.isEmpty() && others.isEmpty();
+        return names.isEmpty() && unfixableLines.isEmpty();
     }
 
-    /** Returns the exception that lists all that was collected, as a limit of pagetwin. */
+    /**
+     * Returns the exception that lists all the problems. It reports them as a limit of pagetwin, not as the user's bug.
+     */
     SourceException refusal() {
         List<String> lines = new ArrayList<>(names.values());
-        lines.addAll(others);
+        lines.addAll(unfixableLines);
         if (!names.isEmpty()) {
             lines.add(
                     "missing: " + String.join(", ", names.keySet())

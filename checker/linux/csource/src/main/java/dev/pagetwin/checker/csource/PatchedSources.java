@@ -22,7 +22,8 @@ final class PatchedSources {
     /**
      * Writes the copies.
      *
-     * @param texts the patched files by their names in the tree, one character for each byte
+     * @param texts the patched files by their names in the tree, in ISO 8859-1, so that each character is one byte of
+     *     the file
      * @param tree the kernel tree, which is not modified
      */
     PatchedSources(Map<String, String> texts, Path tree, Path copies) throws IOException {
@@ -55,24 +56,20 @@ final class PatchedSources {
     /** The source files in which more than comments and layout changed. */
     List<Change> changes() throws IOException {
         List<Change> changes = new ArrayList<>();
-        for (String name : names.stream()
-                .filter(candidate -> candidate.matches(".*\\.[chS]"))
-                .toList()) {
+        List<String> sourceNames = names.stream().filter(name -> name.matches(".*\\.[chS]")).toList();
+        for (String name : sourceNames) {
             Path copy = copies.resolve(name).normalize();
             SourceFile before = parse(tree.resolve(name));
             SourceFile after = parse(copy);
             if (!before.words().equals(after.words())) {
-                List<List<String>> old =
+                List<List<String>> oldFunctions =
                         before.functions().stream().map(before::withMacros).toList();
-                changes.add(new Change(
-                        name,
-                        copy,
-                        after.functions().stream()
-                                .filter(function -> !old.contains(after.withMacros(function)))
-                                .toList(),
-                        name.endsWith(".S") ? List.of() : blocksOf(before),
-                        before,
-                        after));
+                // withMacros gives a function's tokens together with the tokens of the macros that it uses.
+                List<SourceFunction> changedFunctions = after.functions().stream()
+                        .filter(function -> !oldFunctions.contains(after.withMacros(function)))
+                        .toList();
+                List<List<String>> oldBlocks = name.endsWith(".S") ? List.of() : blocksOf(before);
+                changes.add(new Change(name, copy, changedFunctions, oldBlocks, before, after));
             }
         }
         return changes;
@@ -91,8 +88,8 @@ final class PatchedSources {
 
     /** The patched copy of a file, or the file itself if unchanged. */
     Path applied(Path file) {
-        Path whole = file.toAbsolutePath().normalize();
-        Path copy = copies.resolve(whole.startsWith(tree) ? tree.relativize(whole) : file);
+        Path absolute = file.toAbsolutePath().normalize();
+        Path copy = copies.resolve(absolute.startsWith(tree) ? tree.relativize(absolute) : file);
         return Files.exists(copy) ? copy : file;
     }
 

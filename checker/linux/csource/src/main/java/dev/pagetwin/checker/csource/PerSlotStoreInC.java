@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A tag store in C whose snapshot is just the saved tags of each swap slot, instead of the whole C heap.
  *
- * <p>Such a snapshot allows symmetry reduction, by which a search treats states as equal if they differ only in the
+ * <p>This small snapshot allows symmetry reduction: a search treats states as equal if they differ only in the
  * numbering of slots. Loading a snapshot resets the C code and saves each slot's tags again.
  *
  * <p>This is sound only if the saved tags determine all of the C state. {@link #fits} tests that beforehand, and every
@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class PerSlotStoreInC extends StoreInC {
     private static final int TRIAL_STEPS = 300;
 
-    /** The snapshot of the current state, or null if the state has changed since the last one. */
+    /** The snapshot of the current state, or null if the state has changed since the last snapshot. */
     private long @Nullable [] cachedSnapshot;
 
     PerSlotStoreInC(SourceCompiler code) {
@@ -49,6 +49,7 @@ final class PerSlotStoreInC extends StoreInC {
             List<Op> enabled = Ops.enabled(twin.machine());
             Divergence divergence = twin.step(enabled.get(random.nextInt(enabled.size())));
             if (divergence != null) {
+                // A failure ends the trial. The store fits as far as it was tested, unless the C code crashed.
                 return divergence.failure() != FailureClass.CRASH;
             }
             if (!store.hasOnlySavedTags()) {
@@ -63,6 +64,7 @@ final class PerSlotStoreInC extends StoreInC {
         cachedSnapshot = null;
     }
 
+    /** The saved tags of each slot, indexed by slot. A slot without saved tags has null. */
     private List<byte @Nullable []> allSavedTags() {
         List<byte @Nullable []> savedTags = new ArrayList<>();
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
@@ -112,6 +114,7 @@ final class PerSlotStoreInC extends StoreInC {
             if (tags != null) {
                 out[position++] = slot;
                 for (int i = 0; i < tags.length; i++) {
+                    // Little-endian: byte i goes to byte (i % 8) of word (i / 8).
                     out[position + i / Long.BYTES] |= (tags[i] & 0xffL) << (Byte.SIZE * (i % Long.BYTES));
                 }
                 position += words;
@@ -127,6 +130,7 @@ final class PerSlotStoreInC extends StoreInC {
         for (int slot = 0; slot < env().geometry().slots(); slot++) {
             savedTags.add(null);
         }
+        // The reverse of pack: saved[position] is a slot number, and the slot's tags follow in little-endian order.
         for (int position = 0; position < saved.length; position += 1 + words) {
             byte[] tags = new byte[env().geometry().tagBytes()];
             for (int i = 0; i < tags.length; i++) {

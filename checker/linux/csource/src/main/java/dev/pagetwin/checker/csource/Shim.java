@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 enum Shim {
     /** Tags in memory and of swapped-out pages: {@code mteswap.c}, {@code copypage.c}, {@code kernel/mte.c}. */
     TAGS(
-            List.of("exports.c", "xarray.c"),
-            List.of(
+            /* sources= */ List.of("exports.c", "xarray.c"),
+            /* roles= */ List.of(
                     "arch_prepare_to_swap",
                     "arch_swap_restore",
                     "arch_swap_invalidate_page",
@@ -28,21 +28,22 @@ enum Shim {
                     "copy_highpage",
                     "mte_sync_tags"),
             TagCalls.knownImports(),
-            List.of(),
-            List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
+            /* headers= */ List.of(),
+            /* options= */ List.of("-DCONFIG_ARM64", "-DCONFIG_ARM64_MTE", "-DCONFIG_MMU", "-DCONFIG_SWAP")),
 
     /** contpte: {@code contpte.c}, with the tree's own page table headers. */
     TABLES(
-            List.of("exports.c", "flags.c", "mprotect.c"),
-            List.of("contpte_ptep_get"),
+            /* sources= */ List.of("exports.c", "flags.c", "mprotect.c"),
+            /* roles= */ List.of("contpte_ptep_get"),
             TablesInC.knownImports(),
-            List.of(
+            /* headers= */ List.of(
                     "arch/arm64/include/asm/pgtable.h", "arch/arm64/include/asm/pgtable-hwdef.h",
                     "arch/arm64/include/asm/pgtable-prot.h", "arch/arm64/include/asm/pgtable-types.h",
                     "include/asm-generic/pgtable-nop4d.h", "include/asm-generic/pgtable-nopud.h",
                     "include/asm-generic/pgtable-nopmd.h", "include/linux/compiler_attributes.h"),
             List.of(
-                    // Another CPU's call may come at any access to a PTE, and uses the stack below the stack pointer.
+                    // A simulated second CPU may enter the C code at any access to a PTE. Its call uses the stack below
+                    // the stack pointer, so that area must not hold live data.
                     "-mno-red-zone",
                     "-DCONFIG_ARM64_HW_AFDBM",
                     "-DCONFIG_PGTABLE_LEVELS=4",
@@ -57,11 +58,11 @@ enum Shim {
 
     /** SPARC ADI's tag store: {@code adi_64.c}, without its hypervisor calls. */
     ADI(
-            List.of("exports.c"),
-            List.of("adi_save_tags", "adi_restore_tags"),
+            /* sources= */ List.of("exports.c"),
+            /* roles= */ List.of("adi_save_tags", "adi_restore_tags"),
             AdiInC.knownImports(),
-            List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
-            List.of());
+            /* headers= */ List.of("arch/sparc/include/asm/adi_64.h", "arch/sparc/include/asm/mmu_64.h"),
+            /* options= */ List.of());
 
     private final List<String> sources;
     private final List<String> roles;
@@ -82,12 +83,12 @@ enum Shim {
         return sources;
     }
 
-    /** Entry points. A file must define at least one to use this shim. */
+    /** The kernel functions that Java calls. A file must define at least one of them to use this shim. */
     List<String> roles() {
         return roles;
     }
 
-    /** The imports that the Java host implements. */
+    /** The names of the functions that the C code may import from Java. */
     Set<String> known() {
         return known;
     }
@@ -97,7 +98,7 @@ enum Shim {
         return headers;
     }
 
-    /** Macros of the kernel's configuration. */
+    /** Compiler options, mostly the macros of the kernel's configuration. */
     List<String> options() {
         return options;
     }
@@ -112,7 +113,7 @@ enum Shim {
         return null;
     }
 
-    /** The tree that a file is in, or null. */
+    /** The top of the kernel tree that contains a file, or null. It is recognised by a header that all trees have. */
     static @Nullable Path tree(Path file) {
         Path directory = file.toAbsolutePath().normalize().getParent();
         while (directory != null && !Files.exists(directory.resolve("include/linux/compiler_attributes.h"))) {

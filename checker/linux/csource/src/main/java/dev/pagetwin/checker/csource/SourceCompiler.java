@@ -39,7 +39,8 @@ import run.endive.wasm.types.MemoryLimits;
  *   <li>Each file gets coverage probes, and is compiled. If it does not compile as a whole, only its entry points and
  *       their dependencies are kept, and the result says so. {@code kernel/mte.c} needs this, because it also handles
  *       system registers and ptrace.
- *   <li>The objects are linked with the shim's. Any function that is still undefined must be one that Java implements.
+ *   <li>The object files are linked with the shim's object files. Java must implement any function that is still
+ *       undefined.
  * </ol>
  *
  * <p>If the stubs lack something, the build fails with one message that lists all {@link MissingNames}. Sizes of the
@@ -73,7 +74,7 @@ final class SourceCompiler {
             "--export=__data_end",
             "--export=__global_base");
 
-    /** The linker's two errors that name a symbol. */
+    /** The linker's two errors that name a symbol. The group is the symbol. */
     private static final Pattern UNDEFINED = Pattern.compile("undefined symbol: (\\w+)");
 
     private static final Pattern MISMATCH = Pattern.compile("function signature mismatch: (\\w+)");
@@ -97,7 +98,7 @@ final class SourceCompiler {
     /** The headers from the tree and from the user. */
     private final List<CFile> headers = new ArrayList<>();
 
-    /** The text that was last compiled of each file: all of it, or its entry points. */
+    /** For each file, the text that was last compiled: the whole file, or an excerpt with its entry points. */
     private final Map<Path, String> compiledTexts = new HashMap<>();
 
     /** The error from compiling a whole file, if only some of its functions were kept. */
@@ -184,7 +185,8 @@ final class SourceCompiler {
     }
 
     /**
-     * The module for these defines, compiled on demand. {@link #build} must already have succeeded with similar ones.
+     * The module for these defines, compiled on demand. {@link #build} must already have succeeded once, so no error is
+     * expected.
      */
     WasmModule module(List<String> defines) {
         return modules.computeIfAbsent(defines, key -> {
@@ -206,7 +208,8 @@ final class SourceCompiler {
         WasmInstance[] created = new WasmInstance[1];
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>(importHandlers);
         handlers.put(COVERAGE_IMPORT, arguments -> {
-            // The result tells the probe whether it was counted. If so, it does not call again.
+            // Return 1 if the block was counted, and its probe need not call again. A call that only inspects the
+            // state for the checker does not count.
             if (created[0].isInspecting()) {
                 return 0;
             }
@@ -250,7 +253,7 @@ final class SourceCompiler {
         modules.put(defines, compileModule(defines));
     }
 
-    /** Compiles the user's files, then the shim's files and the code behind the probes, and links them. */
+    /** Compiles the user's files, the shim's files and the probes' runtime ({@code lines.c}), and links them. */
     private synchronized WasmModule compileModule(List<String> defines) throws SourceException, IOException {
         List<String> options = new ArrayList<>(OPTIONS);
         options.addAll(shim.options());
@@ -258,7 +261,7 @@ final class SourceCompiler {
         options.add("-I" + directory);
         lineProbes = new LineProbes();
         List<Path> objects = new ArrayList<>();
-        SourceException stubGap = null;
+        SourceException stubLimitError = null;
         for (Path file : cFiles) {
             Path object = directory.resolve(objects.size() + ".o");
             try {
@@ -267,12 +270,12 @@ final class SourceCompiler {
                 if (!e.isLimit()) {
                     throw e;
                 }
-                stubGap = e; // the stubs lack something: go on, to list what all the files miss
+                stubLimitError = e; // go on, so that the error can list the missing names of all files
             }
             objects.add(object);
         }
-        if (stubGap != null) {
-            throw listMissingNames(stubGap, options);
+        if (stubLimitError != null) {
+            throw listMissingNames(stubLimitError, options);
         }
         Files.writeString(includeDirectory.ownFile("lines.c"), lineProbes.counter(coverage.size()));
         options.addAll(Shim.defines(functions()));
@@ -280,17 +283,18 @@ final class SourceCompiler {
         supportFiles.add("lines.c");
         for (String name : supportFiles) {
             Path object = directory.resolve(name + ".o");
-            clang.compile(includeDirectory.ownFile(name), options, null, object);
+            clang.compile(includeDirectory.ownFile(name), options, /* lines= */ null, object);
             objects.add(object);
         }
         return link(objects);
     }
 
-    /** Links the objects. Fails with all the names that neither they nor Java define. */
+    /** Links the objects. Throws an error that lists every name which neither the objects nor Java define. */
     private WasmModule link(List<Path> objects) throws SourceException, IOException {
         Path module = directory.resolve("code.wasm");
         List<String> options = new ArrayList<>(EXPORTS);
-        // The linker would drop a function that nothing can call, and not say what that function lacks.
+        // No wrapper calls an entry point with an unknown signature. Export it anyway, or the linker would drop it and
+        // not report the undefined names that it uses.
         for (String name : EntryPoints.unknownSignatures(functions()).keySet()) {
             options.add("--export-if-defined=" + name);
         }
@@ -329,7 +333,7 @@ final class SourceCompiler {
         }
     }
 
-    /** Returns a new list of problems, which so far has the entry points whose parameters pagetwin cannot supply. */
+    /** Starts a list of problems. It has a line for each entry point whose parameters pagetwin cannot supply. */
     private MissingNames problemsWithSignatures() {
         MissingNames missing = new MissingNames();
         EntryPoints.unknownSignatures(functions()).forEach((name, line) -> missing.addOther(locationOf(name) + line));
@@ -356,8 +360,8 @@ final class SourceCompiler {
     }
 
     /**
-     * Builds the error for files that do not compile because of gaps in the stubs. Nothing can be linked, so the names
-     * that the linker would miss are found by comparing declarations with definitions.
+     * Builds the error for files that do not compile because the stubs lack something. Nothing can be linked, so the
+     * names that the linker would miss are found by comparing declarations with definitions.
      *
      * @param first the compiler's error, which is returned if no missing name is found
      */
@@ -377,15 +381,15 @@ final class SourceCompiler {
         MissingNames missing = problemsWithSignatures();
         for (Path file : cFiles) {
             String text = compiledTexts.getOrDefault(file, "");
-            Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
+            Path instrumented = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, text));
             List<String> arguments = argumentsFor(file, options);
-            List<String> diagnostics = clang.diagnose(probed, arguments, directory);
+            List<String> diagnostics = clang.diagnose(instrumented, arguments, directory);
             Set<String> types = missing.addTypes(diagnostics, text);
             if (!types.isEmpty()) {
                 // clang skips a declaration of an unknown type. That hides the names in its initialiser, and makes
                 // its variable look undeclared.
                 types.forEach(type -> arguments.add("-D" + type + "=int"));
-                diagnostics = clang.diagnose(probed, arguments, directory);
+                diagnostics = clang.diagnose(instrumented, arguments, directory);
             }
             missing.addDiagnostics(diagnostics, file.toString(), defined);
             for (String word : new CFile(text).wordsOfCode()) {
@@ -436,13 +440,14 @@ final class SourceCompiler {
         try {
             compileText(file, parsed(file).only(called), arguments, object);
         } catch (SourceException excerptFailure) {
-            // A mistake of the user is reported as it is. A gap in the stubs matters only if the excerpt has it.
+            // If the whole file failed because of the user's mistake, report that mistake. If it failed because the
+            // stubs lack something, report the excerpt's error instead, which is about the code that we really need.
             throw error.isLimit() ? classify(excerptFailure, file, source) : error;
         }
         coverage.addBuildNote(file.getFileName() + " does not compile as a whole, so only its hooks were built");
     }
 
-    /** Marks a compiler error as a limit of pagetwin, if a gap in the stubs has caused it. */
+    /** Marks a compiler error as a limit of pagetwin, if it comes from something that the stubs lack. */
     private SourceException classify(SourceException failure, Path file, String source) throws IOException {
         return StubLimits.classify(failure, file.toString(), source, includeDirectory.stubHeaderText());
     }
@@ -464,14 +469,14 @@ final class SourceCompiler {
     private void compileText(Path file, String source, List<String> options, Path object)
             throws SourceException, IOException {
         compiledTexts.put(file, source);
-        Path probed = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, source));
+        Path instrumented = Files.writeString(directory.resolve("probed.c"), coverage.instrument(file, source));
         if (shim != Shim.ADI) {
-            clang.compile(probed, file, options, lineProbes, object);
+            clang.compile(instrumented, file, options, lineProbes, object);
             return;
         }
         // SPARC's inline assembly is replaced with calls in the LLVM IR.
         Path ir = directory.resolve("text.ll");
-        clang.translate(probed, options, ir);
+        clang.translate(instrumented, options, ir);
         Files.writeString(ir, AsmCalls.of(CFile.textOf(ir)));
         clang.compile(
                 ir,
@@ -482,11 +487,11 @@ final class SourceCompiler {
     }
 
     private CFile parsed(Path file) {
-        CFile part = parsedFiles.get(file);
-        if (part == null) {
+        CFile parsedFile = parsedFiles.get(file);
+        if (parsedFile == null) {
             throw new IllegalArgumentException(file + " is not one of the files");
         }
-        return part;
+        return parsedFile;
     }
 
     /** Redirects each missing header to the stub header. Returns whether any was missing. */
@@ -508,7 +513,8 @@ final class SourceCompiler {
             if (compileError != null && functions().containsKey(name)) {
                 throw compileError; // the user has defined the function, but it was left out of the excerpt
             }
-            // If the user's files never mention a fallback, the shim calls it because they lack the preferred hook.
+            // Some hooks have an older function as a fallback. The shim calls the fallback if the hook is missing. If
+            // the user's files do not even mention the fallback, they lack both.
             String hook = EntryPoints.FALLBACKS.get(name);
             if (hook != null && locationOf(name).isEmpty()) {
                 throw new SourceException(cFiles.get(0) + ": a tag store must define " + hook + " or " + name);
@@ -522,7 +528,7 @@ final class SourceCompiler {
         }
     }
 
-    /** The first line with a name, such as {@code mteswap.c:57: }; empty if only a header has it. */
+    /** Where the C files first mention a name, such as {@code mteswap.c:57: }. Empty if no C file mentions it. */
     private String locationOf(String name) {
         return cFiles.stream()
                 .filter(file -> parsed(file).lineOf(name) > 0)

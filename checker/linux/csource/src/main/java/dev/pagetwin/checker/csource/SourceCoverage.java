@@ -25,11 +25,11 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Records which parts of the user's C code the tests have run, and words the result's remarks on what was not tested.
+ * Records which parts of the user's C code the tests have run, and describes for the report what was not tested.
  *
  * <ol>
- *   <li>{@link #addAll} splits each function into {@link BasicBlock}s, numbers them, and marks those that the patch
- *       changes.
+ *   <li>{@link #addAll} splits each function into {@link BasicBlock}s, numbers them, and marks the blocks that the
+ *       patch changes.
  *   <li>{@link #instrument} inserts a probe, {@code pt_enter(number)}, at the start of each block. Probes go into the
  *       source text, because the optimiser leaves no trace of an empty or inlined function in the assembly.
  *   <li>At run time the probes call {@link #hit}.
@@ -46,8 +46,8 @@ final class SourceCoverage {
      *
      * @param id the probe number of the function's entry; the numbers of its other blocks follow
      * @param changed whether the patch adds or changes the function
-     * @param listed whether reports mention the function. An unchanged function of a header is not listed: it has
-     *     probes only to show whether a changed definition is used
+     * @param listed whether reports mention the function. An unchanged function of a header is not listed. It gets
+     *     probes only so that we can tell whether it has used a macro or variable that the patch changes
      * @param changedBlocks the indices of the blocks that the patch adds, or whose code or condition it changes
      * @param countParameter the parameter that counts pages or PTEs, if the function is exported and has one
      */
@@ -73,7 +73,7 @@ final class SourceCoverage {
                             .anyMatch(block -> blocks.get(block).words().contains(parameter));
         }
 
-        /** Whether a function from another parse of the file is this one: it has the same name on the same line. */
+        /** Whether {@code other}, from another parse of the file, is the same function: same name, same line. */
         boolean isSameAs(SourceFunction other) {
             return function.signature().last() == other.signature().last()
                     && function.name().equals(other.name());
@@ -99,7 +99,7 @@ final class SourceCoverage {
     private static final Pattern COUNT_PARAMETER =
             Pattern.compile("\\b(int|long|unsigned|size_t|u32|u64) (n|nr|nr_\\w+|num|num_\\w+|n?pages|count) [,)]");
 
-    /** The function that the model runs as another CPU would, while a PTE changes. The notes say if it ran. */
+    /** The model calls this function in the middle of a PTE update, as another CPU might. The notes say if it ran. */
     private static final String LOCKLESS_READER = "contpte_ptep_get_lockless";
 
     private static final String NO_BATCH = "never called with a count above 1: ";
@@ -116,14 +116,14 @@ final class SourceCoverage {
     /** The kinds of work that the harness has done in place of the C code. */
     private final Set<Substitution> substitutions = ConcurrentHashMap.newKeySet();
 
-    /** What was compiled differently from the user's files. */
+    /** Remarks on how the build departs from the user's files, for example that only part of a file was compiled. */
     private final Set<String> buildNotes = new ConcurrentSkipListSet<>();
 
     /** The probes that have fired in at least one run that passed. */
     private final Set<Integer> hitInPassingRuns = ConcurrentHashMap.newKeySet();
 
     /** The probes that have fired in the run that this thread is making. */
-    @SuppressWarnings("nullness:type.argument") // it has an initial value
+    @SuppressWarnings("nullness:type.argument") // withInitial ensures that get() never returns null
     private final ThreadLocal<BitSet> hitInThisRun = ThreadLocal.withInitial(BitSet::new);
 
     /** Takes the changes of the patch; none without a patch. */
@@ -159,9 +159,9 @@ final class SourceCoverage {
         }
     }
 
-    /** Registers a file. A function in a header counts only if the patch changes it, or a definition that it uses. */
+    /** Registers a file. A function in a header counts only if it is changed, or if it uses a changed definition. */
     private void addFile(Path file, Set<String> changedNames) throws IOException {
-        List<ProbedFunction> added = new ArrayList<>();
+        List<ProbedFunction> probedFunctions = new ArrayList<>();
         List<Integer> firstLinesOfChanged = changes.stream()
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.functions().stream())
@@ -172,7 +172,7 @@ final class SourceCoverage {
                 .filter(change -> change.copy().equals(file))
                 .flatMap(change -> change.oldBlocks().stream())
                 .collect(Collectors.toCollection(ArrayList::new));
-        int id = size();
+        int id = size(); // the next unused probe number
         for (SourceFunction function : parseFunctions(file, CFile.textOf(file))) {
             boolean isChanged = firstLinesOfChanged.contains(function.first());
             List<BasicBlock> blocks = BasicBlock.of(function);
@@ -180,24 +180,25 @@ final class SourceCoverage {
             boolean usesChangedDefinition =
                     function.units().stream().anyMatch(unit -> !Collections.disjoint(changedNames, unit.words()));
             if (listed || usesChangedDefinition) {
-                added.add(new ProbedFunction(
+                probedFunctions.add(new ProbedFunction(
                         id, file, function, isChanged, listed, blocks, new BitSet(), countParameterOf(function)));
                 id += blocks.size() + 1; // one probe for each block, and one for a batch
             }
             if (!isChanged) {
-                // The blocks of an unchanged function must not match those of a changed one.
+                // Use up the old blocks of an unchanged function. Otherwise a new block elsewhere with the same text
+                // would be mistaken for old code.
                 blocks.forEach(block -> oldBlocks.remove(block.words()));
             }
         }
-        added.stream().filter(ProbedFunction::changed).forEach(probed -> markChangedBlocks(probed, oldBlocks));
+        probedFunctions.stream().filter(ProbedFunction::changed).forEach(probed -> markChangedBlocks(probed, oldBlocks));
         for (PatchedSources.Change change : changes) {
             if (change.copy().equals(file)) {
-                added.stream()
+                probedFunctions.stream()
                         .filter(ProbedFunction::changed)
                         .forEach(probed -> markDeletions(probed, change.before()));
             }
         }
-        functionsByFile.putIfAbsent(file, added);
+        functionsByFile.putIfAbsent(file, probedFunctions);
     }
 
     /** The name of the parameter that counts pages or PTEs. Null if there is none, or the function is static. */
@@ -205,12 +206,14 @@ final class SourceCoverage {
         // Drops the parameter lists of function pointers, whose counts are not this function's.
         String signature = String.join(" ", function.signature().words()).replaceAll("\\) \\([^()]*\\)", ")");
         Matcher parameter = COUNT_PARAMETER.matcher(signature);
-        return !function.local() && parameter.find() ? parameter.group(2) : null;
+        boolean isStatic = function.local();
+        return !isStatic && parameter.find() ? parameter.group(2) : null;
     }
 
     /**
-     * Marks the blocks that have no equal among {@code oldBlocks}, so a block that was only moved is not marked. Each
-     * old block can match only once. A block behind an assertion is never marked, since no passing run reaches it.
+     * Marks a block as changed if no block of {@code oldBlocks} has the same tokens. So a block that was only moved is
+     * not marked. Each old block can match only once. A block behind an assertion is never marked, since no passing run
+     * reaches it.
      */
     private static void markChangedBlocks(ProbedFunction probed, List<List<String>> oldBlocks) {
         for (int i = 0; i < probed.blocks().size(); i++) {
@@ -225,7 +228,7 @@ final class SourceCoverage {
      * once the code just before it has run.
      */
     private static void markDeletions(ProbedFunction probed, SourceFile before) {
-        List<List<String>> present =
+        List<List<String>> currentBlocks =
                 probed.blocks().stream().map(BasicBlock::words).toList();
         for (SourceFunction function : before.functions()) {
             if (!function.name().equals(probed.function().name())) {
@@ -235,9 +238,10 @@ final class SourceCoverage {
             // Block 0 is the function's entry, to which no block leads.
             for (int index = 1; index < old.size(); index++) {
                 BasicBlock block = old.get(index);
-                if (block.guard().isEmpty() && !present.contains(block.words())) {
+                // A block's guard is the branch condition or label in front of it. Only unguarded blocks are handled.
+                if (block.guard().isEmpty() && !currentBlocks.contains(block.words())) {
                     BasicBlock leading = BasicBlock.leadingTo(old, index);
-                    int position = present.indexOf(leading.words());
+                    int position = currentBlocks.indexOf(leading.words());
                     if (position >= 0 && !leading.followsAssertion()) {
                         probed.changedBlocks().set(position);
                     }
@@ -291,7 +295,7 @@ final class SourceCoverage {
         hitInThisRun.get().set(id);
     }
 
-    /** Ends the run of this thread. If it has passed, its probes survive {@link #keepOnlyPassingRuns}. */
+    /** Ends the run of this thread. If the run has passed, {@link #keepOnlyPassingRuns} will keep its coverage. */
     void runEnded(boolean passed) {
         if (passed) {
             hitInThisRun.get().stream().forEach(hitInPassingRuns::add);
@@ -300,8 +304,8 @@ final class SourceCoverage {
     }
 
     /**
-     * Forgets the blocks that ran only in failed runs. Used when runs fail without the patch too, since such a failure
-     * may hide a bug of the patch in those blocks.
+     * Forgets the blocks that ran only in failed runs. Used when runs fail without the patch too, since the unpatched
+     * code's failure may hide a bug of the patch in those blocks.
      */
     void keepOnlyPassingRuns() {
         probesHit.retainAll(hitInPassingRuns);
@@ -348,16 +352,20 @@ final class SourceCoverage {
         return notes;
     }
 
-    /** Returns a short form of {@link #notes} for the summary of a PASS, with only the first few names of each kind. */
+    /**
+     * Returns the caveats for the summary of a PASS. They are a short form of {@link #notes}, with only the first few
+     * names of each kind.
+     */
     List<String> reservations() {
-        // The exported functions come first, since a static one may be uncalled only because they are.
+        // List the exported functions first. A static (local) function is often uncalled only because its exported
+        // caller is.
         Stream<ProbedFunction> uncalled = uncalledFunctions()
                 .sorted(Comparator.comparing(probed -> probed.function().local()));
         List<String> parts = new ArrayList<>(buildNotes);
-        List<String> replaced = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
+        List<String> leftToHarness = Stream.concat(substitutions.stream().sorted().map(Substitution::label), inertCalls())
                 .toList();
-        if (!replaced.isEmpty()) {
-            parts.add("left to the harness: " + Phrases.first(1, replaced));
+        if (!leftToHarness.isEmpty()) {
+            parts.add("left to the harness: " + Phrases.first(1, leftToHarness));
         }
         parts.addAll(firstFew("never called: ", namesOf(uncalled)));
         parts.addAll(firstFew(NO_BATCH, namesOf(functionsWithoutBatch())));
@@ -370,7 +378,10 @@ final class SourceCoverage {
         return InertCalls.among(wordsThatRan()).stream().distinct().sorted();
     }
 
-    /** The words of the blocks that ran, and of the local variables of their functions. */
+    /**
+     * The tokens of the blocks that ran. For each function that was called, the tokens of its variable declarations
+     * ({@link Unit#structural}) are added too.
+     */
     private List<String> wordsThatRan() {
         List<String> words = new ArrayList<>();
         for (ProbedFunction probed :
@@ -435,7 +446,10 @@ final class SourceCoverage {
         return reasons;
     }
 
-    /** The blocks that never ran in functions that did, such as {@code mteswap.c:57-59}. */
+    /**
+     * The line ranges of the blocks that never ran, although their function was called. An example is
+     * {@code mteswap.c:57-59}.
+     */
     private Stream<String> linesNotRun(boolean onlyChanged) {
         List<String> places = new ArrayList<>();
         for (ProbedFunction probed : listedFunctions().filter(this::wasCalled).toList()) {

@@ -90,7 +90,8 @@ public final class SourceDesign implements Design {
      * @param files such as {@code arch/arm64/mm/mteswap.c}, relative to the working directory or the tree; may be added
      *     by the patch
      * @param linux the kernel tree for headers, or null for the tree containing the first file
-     * @param patch given the tree, returns the text (ISO 8859-1) of each patched file by its name there; or null
+     * @param patch a function that applies the patch to a tree. It maps the path of each patched file to the new text
+     *     (ISO 8859-1). Null if there is no patch
      * @param includes the user's headers, with names that the stubs lack
      */
     public record Request(
@@ -126,7 +127,7 @@ public final class SourceDesign implements Design {
             Path tree = linux == null ? Shim.tree(files.get(0)) : linux;
             Function<Path, Map<String, String>> applyPatch = request.patch();
             if (applyPatch == null) {
-                return compile(files, includes, tree == null ? List.of() : List.of(tree), directory, null, List.of());
+                return compileUnpatched(files, includes, tree == null ? List.of() : List.of(tree), directory);
             }
             Path root = tree == null ? Path.of("") : tree;
             Path copies = directory.resolve("patched");
@@ -151,15 +152,20 @@ public final class SourceDesign implements Design {
     private static SourceDesign compileBase(List<Path> files, List<Path> includes, Path tree, Path directory)
             throws IOException, SourceException {
         try {
-            return compile(files, includes, List.of(tree), directory.resolve("before"), null, List.of());
+            return compileUnpatched(files, includes, List.of(tree), directory.resolve("before"));
         } catch (SourceException e) {
             if (includes.isEmpty() || e.isLimit()) {
                 throw e;
             }
-            return compile(files, List.of(), List.of(tree), directory.resolve("before-alone"), null, List.of());
+            return compileUnpatched(files, /* includes= */ List.of(), List.of(tree), directory.resolve("before-alone"));
         }
     }
 
+    private static SourceDesign compileUnpatched(List<Path> files, List<Path> includes, List<Path> trees, Path directory)
+            throws IOException, SourceException {
+        return compile(files, includes, trees, directory, /* base= */ null, /* changes= */ List.of());
+    }
+    
     /** Resolves a source file, which may be given relative to the kernel tree. */
     private static Path resolveSource(Path file, @Nullable Path linux) {
         return linux == null || Files.exists(file) ? file : linux.resolve(file);
@@ -251,6 +257,7 @@ public final class SourceDesign implements Design {
 
     @Override
     public @Nullable String skipReason(Bounds bounds) {
+        // The bounds are the sizes of the model machine. A result of null means that the design can run on it.
         // Each page size above 4K needs a compilation of its own, so only powers of two are run.
         boolean isAbove4k = bounds.granules() > 2 * TagCalls.MIN_TAG_BYTES;
         if (isAbove4k && Integer.bitCount(bounds.granules()) > 1) {
@@ -264,7 +271,8 @@ public final class SourceDesign implements Design {
         if (adiCompiler != null) {
             return AdiDesign.POSTED.skipReason(bounds);
         }
-        return tagsCompiler != null || bounds.cont() > 1 ? null : "the design needs a machine with contpte blocks";
+        boolean hasContpteBlocks = bounds.cont() > 1;
+        return tagsCompiler != null || hasContpteBlocks ? null : "the design needs a machine with contpte blocks";
     }
 
     @Override
@@ -284,7 +292,7 @@ public final class SourceDesign implements Design {
 
     @Override
     public int stepCost() {
-        return 10;
+        return 10; // a step in the sandbox is much slower than a step in Java
     }
 
     @Override
@@ -314,7 +322,7 @@ public final class SourceDesign implements Design {
         }
         SourceCompiler store = tagsCompiler;
         if (store == null || !StoreInC.isIn(store)) {
-            return true; // the tag store is the reference's
+            return true; // the Java reference's tag store is used, which saves tags by slot
         }
         return coverage.uncounted(() -> PerSlotStoreInC.fits(store));
     }
@@ -333,7 +341,9 @@ public final class SourceDesign implements Design {
         return Reference.bootWithStaleTags(bounds, hooks(bounds), paths);
     }
 
-    /** Chooses the arch hooks: those in C if the files define any, and otherwise the reference's. */
+    /**
+     * Chooses the arch hooks. They come from the C files if these define any, and otherwise from the Java reference.
+     */
     private ArchHooks hooks(Bounds bounds) {
         if (adiCompiler != null) {
             return reportsLeaks ? new AdiInC(adiCompiler) : new AdiInC(adiCompiler).ignoringLeaks();
@@ -347,6 +357,7 @@ public final class SourceDesign implements Design {
         if (!reportsLeaks) {
             return new StoreInC(tagsCompiler).ignoringLeaks();
         }
+        // The field is still null unless a search has asked savesTagsBySlot().
         return Boolean.TRUE.equals(savesTagsBySlot) ? new PerSlotStoreInC(tagsCompiler) : new StoreInC(tagsCompiler);
     }
 
@@ -378,7 +389,7 @@ public final class SourceDesign implements Design {
         return "linux replay";
     }
 
-    /** Names the functions and lines that no run has reached so far, and the CPU features with which the others ran. */
+    /** Names the functions and lines that no run has reached so far, and the CPU features that the code has seen. */
     @Override
     public List<String> notes() {
         return coverage.notes();
@@ -395,6 +406,7 @@ public final class SourceDesign implements Design {
         if (inheritedFailures == null || inheritedFailures.names().isEmpty()) {
             return coverage.untested();
         }
+        // The base has failures, which may hide bugs of the patch. So only code in passing runs counts as tested.
         coverage.keepOnlyPassingRuns();
         List<String> reasons = new ArrayList<>(coverage.untested());
         if (!reasons.isEmpty()) {
@@ -412,11 +424,11 @@ public final class SourceDesign implements Design {
             lines.addAll(SuspectLines.of(compiler, this, bounds, compare, ops));
         }
         if (base != null) {
-            Divergence old = Run.of(bounds, base, compare, ops).divergence();
+            Divergence baseFailure = Run.of(bounds, base, compare, ops).divergence();
             lines.add(
-                    old == null
+                    baseFailure == null
                             ? "Without the patch these steps pass."
-                            : "Without the patch it " + old.summary() + ".");
+                            : "Without the patch it " + baseFailure.summary() + ".");
         }
         return lines;
     }

@@ -17,8 +17,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>Each arch hook of the model is forwarded to the C code through {@link TagCalls}. {@code copy_highpage} and
  * {@code mte_sync_tags} are optional: if the files lack them, the Java versions run. If a C hook takes only one page,
- * this class calls it for each page of a large folio. It records that as a {@link Substitution}, so that the report can
- * say that pagetwin has done a part of the work.
+ * this class calls it for each page of a large folio. The loop is recorded as a {@link Substitution}: work that
+ * pagetwin did in place of the C code, which the report mentions.
  */
 class StoreInC extends Mte {
     private final SourceCompiler compiler;
@@ -102,7 +102,7 @@ class StoreInC extends Mte {
         compiler.coverage().substituted(Substitution.SAVE_BY_PAGE);
         for (int i = 0; i < pages; i++) {
             if (!callsThatModify().prepare(head, slot, pages, i)) {
-                rollBack(slot, i); // drops the tags of the pages that were saved before this one
+                rollBack(slot, i); // drops the tags of the pages that were saved before page i
                 return false;
             }
         }

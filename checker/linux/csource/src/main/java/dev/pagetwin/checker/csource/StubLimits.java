@@ -9,10 +9,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Decides whether a compiler error comes from a gap in pagetwin's stub headers or from a mistake in the user's C.
+ * Decides whether a compiler error comes from something that pagetwin's stub headers lack, or from a mistake in the
+ * user's C.
  *
- * <p>A gap is a limit of pagetwin, and gives INCONCLUSIVE. Only the first error is judged, since the others may follow
- * from it. These errors count as gaps:
+ * <p>The first case is a limit of pagetwin, and gives INCONCLUSIVE. Only the first error is judged, since the others
+ * may follow from it. These errors are blamed on the stubs:
  *
  * <ul>
  *   <li>a missing member of a struct that the user's file does not define;
@@ -43,7 +44,7 @@ final class StubLimits {
         return UNDECLARED.matcher(diagnostic).find();
     }
 
-    /** The diagnostics as a limit of pagetwin. */
+    /** Returns an exception that reports these diagnostics as a limit of pagetwin. */
     static SourceException limit(List<String> diagnostics) {
         List<String> lines = new ArrayList<>(diagnostics);
         lines.add("INCONCLUSIVE: pagetwin's stub headers lack what this code uses. If it builds in the kernel, this is "
@@ -52,7 +53,7 @@ final class StubLimits {
     }
 
     /**
-     * The failure as a limit if the stubs explain it, otherwise unchanged.
+     * Returns the failure marked as a limit of pagetwin if the stubs are to blame. Otherwise returns it unchanged.
      *
      * @param file the user's file, as diagnostics name it
      * @param text the contents of that file
@@ -67,15 +68,15 @@ final class StubLimits {
             if (error.matches()) {
                 Matcher member = MEMBER.matcher(diagnostic);
                 int lineNumber = Integer.parseInt(String.valueOf(error.group(2)));
-                boolean isGap;
+                boolean isStubLimit;
                 if (member.find()) {
-                    isGap = !definesStruct(text, String.valueOf(member.group(1)));
+                    isStubLimit = !definesStruct(text, String.valueOf(member.group(1)));
                 } else {
                     boolean inUsersFile = file.equals(error.group(1));
-                    isGap = isUndeclaredGlobal(diagnostic)
+                    isStubLimit = isUndeclaredGlobal(diagnostic)
                             || (inUsersFile && usesUnknownMacro(text, lineNumber, namesInStubs));
                 }
-                return isGap ? limit(List.of(diagnostic)) : failure;
+                return isStubLimit ? limit(List.of(diagnostic)) : failure;
             }
         }
         return failure;
@@ -91,13 +92,17 @@ final class StubLimits {
     /** Whether a line defines the name as a macro, or begins with a type and then the name. */
     private static boolean definesMacroOrFunction(String text, String name) {
         String macro = "#\\s*define\\s+";
+        // Words and asterisks before the name. In "static NAME(...)" there is no type, and NAME is a macro call.
         String returnType = "(?!static " + name + ")\\w[\\w *]*[ *]";
         return Pattern.compile("(?m)^(" + macro + "|" + returnType + ")" + name + "\\b")
                 .matcher(text)
                 .find();
     }
 
-    /** Without its definition, a macro such as a loop header looks like a syntax error. */
+    /**
+     * Whether a line calls a name that neither the stubs nor the file define. If that name is a macro such as a loop
+     * header, its use looks like a syntax error.
+     */
     private static boolean usesUnknownMacro(String text, int lineNumber, Set<String> namesInStubs) {
         String line = text.lines().skip(lineNumber - 1L).findFirst().orElse("");
         return CALL.matcher(line)

@@ -18,9 +18,9 @@ import java.util.Set;
 /**
  * Points to the C lines that probably hold a bug, for the report of a failure.
  *
- * <p>It records the lines that the failing step runs, and those that passing steps of the same operation run, both
- * earlier in the trace and in short random tests. It then lists the lines that only the failing step ran, and the lines
- * that only the failing step skipped.
+ * <p>It records the lines that the failing step runs. For comparison, it records the lines that passing steps of the
+ * same operation run. These passing steps come from earlier in the trace, and from short random tests. It then lists
+ * the lines that only the failing step ran, and the lines that only the failing step skipped.
  */
 final class SuspectLines {
     private static final int RANDOM_RUNS = 12;
@@ -31,14 +31,14 @@ final class SuspectLines {
     private final Bounds bounds;
     private final Compare compare;
     /** The class of the failing step's operation. */
-    private final Class<?> kind;
+    private final Class<?> failingOperation;
 
     /** The numbers of the lines that the current step has run. The sandbox fills this set. */
-    private final BitSet ran = new BitSet();
+    private final BitSet linesOfCurrentStep = new BitSet();
     /** The lines that the failing step ran. */
-    private final BitSet suspect = new BitSet();
+    private final BitSet linesOfFailingStep = new BitSet();
 
-    /** The lines run by any passing step of this kind, and by all of them. */
+    /** The lines that at least one passing step of the same operation ran, and the lines that every such step ran. */
     private final BitSet inSomePass = new BitSet();
 
     private final BitSet inEveryPass = new BitSet();
@@ -49,7 +49,8 @@ final class SuspectLines {
         this.compare = compare;
         this.design = design;
         this.bounds = bounds;
-        this.kind = Raced.without(last).getClass();
+        // Raced.without unwraps a step that has a racing access attached to it.
+        this.failingOperation = Raced.without(last).getClass();
     }
 
     /**
@@ -59,7 +60,7 @@ final class SuspectLines {
      */
     static List<String> of(SourceCompiler compiler, Design design, Bounds bounds, Compare compare, List<Op> ops) {
         SuspectLines trace = new SuspectLines(compiler, design, bounds, compare, ops.get(ops.size() - 1));
-        compiler.trace(trace.ran);
+        compiler.trace(trace.linesOfCurrentStep);
         try {
             trace.runFailingTrace(ops);
             trace.runRandomTests();
@@ -75,25 +76,25 @@ final class SuspectLines {
             if (passes(twin, op)) {
                 recordPassing(op);
             } else {
-                suspect.or(ran);
+                linesOfFailingStep.or(linesOfCurrentStep);
                 return;
             }
         }
     }
 
     private boolean passes(Twin twin, Op op) {
-        ran.clear();
+        linesOfCurrentStep.clear();
         Divergence divergence = twin.step(op);
         return divergence == null;
     }
 
     private void recordPassing(Op op) {
-        if (kind.isInstance(Raced.without(op)) && !ran.isEmpty()) {
-            inSomePass.or(ran);
+        if (failingOperation.isInstance(Raced.without(op)) && !linesOfCurrentStep.isEmpty()) {
+            inSomePass.or(linesOfCurrentStep);
             if (hasPassingStep) {
-                inEveryPass.and(ran);
+                inEveryPass.and(linesOfCurrentStep);
             } else {
-                inEveryPass.or(ran);
+                inEveryPass.or(linesOfCurrentStep);
             }
             hasPassingStep = true;
         }
@@ -116,16 +117,16 @@ final class SuspectLines {
     }
 
     private List<String> describe(int step) {
-        BitSet onlyInFailure = (BitSet) suspect.clone();
+        BitSet onlyInFailure = (BitSet) linesOfFailingStep.clone();
         onlyInFailure.andNot(inSomePass);
-        BitSet missing = (BitSet) inEveryPass.clone();
-        missing.andNot(suspect);
+        BitSet skippedInFailure = (BitSet) inEveryPass.clone();
+        skippedInFailure.andNot(linesOfFailingStep);
         List<String> lines = new ArrayList<>();
         addSection(
                 lines,
                 "C that ran at step " + step + (hasPassingStep ? ", but in no passing step of this kind" : ""),
                 onlyInFailure);
-        addSection(lines, "C that did not run at step " + step + ", but in every passing step of this kind", missing);
+        addSection(lines, "C that did not run at step " + step + ", but in every passing step of this kind", skippedInFailure);
         return lines;
     }
 

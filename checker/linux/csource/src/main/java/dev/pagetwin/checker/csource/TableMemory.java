@@ -10,8 +10,8 @@ import run.endive.wasm.types.MemoryLimits;
 /**
  * The memory of a sandbox in which the C code works directly on the model's page tables.
  *
- * <p>Addresses below {@link #TABLES} are ordinary WebAssembly memory. Each access from there upwards is forwarded to an
- * {@link Entries}, as a read or write of a 64-bit word, in program order. For page table code these words are the
+ * <p>Addresses below {@link #TABLES} are ordinary WebAssembly memory. Each access at or above that address is forwarded
+ * to an {@link Entries}, as a read or write of a 64-bit word, in program order. For page table code these words are the
  * model's PTEs. Tag stores map their {@code struct page} array there instead.
  */
 @SuppressWarnings("removal") // the interface still requires its deprecated methods
@@ -57,6 +57,7 @@ final class TableMemory implements Memory {
         requireOneWord(address, Long.bitCount(mask) / Byte.SIZE);
         int index = wordIndex(address);
         int shift = bitOffset(address);
+        // The bits of the old word that lie outside the written bytes.
         long keptBits = mask == WHOLE_WORD ? 0 : entries.read(index) & ~(mask << shift);
         entries.write(index, keptBits | ((value & mask) << shift));
     }

@@ -85,7 +85,10 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         return List.of("-DCONFIG_ARM64_CONT_PTE_SHIFT=" + Integer.numberOfTrailingZeros(cont));
     }
 
-    /** The CPUs to test on. CPUs with a relaxed break-before-make rule are included only if the code asks for it. */
+    /**
+     * The CPUs to test on. CPUs with a relaxed break-before-make rule are included only if the C code tests for that
+     * feature.
+     */
     static List<Cpu> cpus(SourceCompiler compiler) {
         return compiler.module(defines(REAL_CONT_PTES)).calls().contains("has_bbml3") ? Cpu.ALL : Cpu.STRICTEST;
     }
@@ -117,7 +120,10 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         modifyProtCommitPtes = instance.export("modify_prot_commit_ptes");
     }
 
-    /** The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion. */
+    /**
+     * The imports that stand for other parts of the kernel. {@code wrong} reports a failed assertion, and
+     * {@code unmodelled} reports a feature that the model lacks. The handler of a void function returns 0.
+     */
     private Map<String, WasmInstance.ImportHandler> kernelImports(Frames frames, ArchHooks arch) {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("wrong", args -> {
@@ -129,14 +135,15 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         handlers.put("unmodelled", args -> {
             throw new Unsupported(stringAt(args[0]));
         });
-        // In place of mte_sync_tags: tells the arch hooks of a tagged PTE for each page, at a dummy address.
+        // In place of mte_sync_tags: for each page, tell the arch hooks that a tagged PTE is being set. The mm and the
+        // address are dummies.
         handlers.put("sync_tags", args -> {
             coverage.substituted(Substitution.TAGS_BEFORE_SET);
             int firstPfn = (int) args[0];
             long count = args[1];
             for (int i = 0; i < count; i++) {
                 long pte = PteCodec.present(Ids.pfn(firstPfn + i), Prot.RW, /* tagged= */ true, /* dirty= */ false);
-                arch.setPte(0, Ids.vpn(0), pte);
+                arch.setPte(/* mm= */ 0, Ids.vpn(0), pte);
             }
             return 0;
         });
@@ -150,11 +157,11 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         Map<String, WasmInstance.ImportHandler> handlers = new HashMap<>();
         handlers.put("xchg", args -> {
             int index = indexForAtomic(/* address= */ args[0], /* size= */ args[2]);
-            return exchange(mmOf(index), vaOf(index), args[1]);
+            return exchange(mmOf(index), vaOf(index), /* value= */ args[1]);
         });
         handlers.put("cmpxchg", args -> {
             int index = indexForAtomic(/* address= */ args[0], /* size= */ args[3]);
-            return compareAndExchange(mmOf(index), vaOf(index), args[1], args[2]);
+            return compareAndExchange(mmOf(index), vaOf(index), /* expected= */ args[1], /* value= */ args[2]);
         });
         handlers.put("flushed", args -> {
             int mm = (int) args[0];
@@ -166,7 +173,8 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
         // BBML3 is the level of break-before-make at which a block may change its size without being unmapped first.
         handlers.put("has_bbml3", args -> cpu().bbmLevel() >= Cpu.BBM_WITHOUT_ABORTS ? 1 : 0);
         handlers.put("manages_dirty", args -> cpu().managesDirty() ? 1 : 0);
-        // Reports a feature test for coverage: the calling function, the feature and the answer, which is passed on.
+        // Records a test for a CPU feature in the coverage. The arguments are the calling function, the feature and the
+        // answer. The answer is returned unchanged.
         handlers.put("feature", args -> {
             coverage.askedForFeature(stringAt(args[0]), stringAt(args[1]), /* present= */ args[2] != 0);
             return args[2];
@@ -229,6 +237,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /** Returns the index, or fails the run if the model has no PTE there. */
     private int checkedIndex(int index) {
+        // The superclass keeps all PTEs in the array words(), and at(mm, va) is a PTE's index in it.
         if (vaOf(index) >= vas() || at(mmOf(index), vaOf(index)) >= words().length) {
             throw new Trap("accesses a PTE outside the page tables");
         }
@@ -245,6 +254,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public long get(int mm, @VpnNo int va) {
+        // canonical() converts a hardware PTE to the single encoding that the rest of the model expects.
         return PteCodec.canonical(get.call(mm, va));
     }
 
@@ -289,10 +299,13 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     /**
      * Reads the young and dirty flags, and then calls {@code clear_full_ptes}, which returns nothing. The model always
-     * needs the flags, so this is the only way to test that function. It is safe only on a CPU that never changes them.
+     * needs the flags, so reading them first is the only way to test {@code clear_full_ptes}. This is safe only on a
+     * CPU that never sets the flags by itself.
      */
     private long readThenClear(int mm, @VpnNo int va, int count) {
         coverage.substituted(Substitution.FLAGS_BEFORE_CLEAR);
+        // Merge the flags of all the PTEs. The first and last go through get(), which adds the flags of their whole
+        // contpte block.
         long pte = get(mm, va);
         for (int i = va + 1; i < va + count; i++) {
             pte = PteCodec.withFlagsOf(pte, word(mm, i));
@@ -323,6 +336,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public void clearFlushYoungAll(int mm, @VpnNo int va, int count) {
+        // The C function returns whether any PTE was young. checkingYoung runs it, and verifies that answer.
         checkingYoung(mm, va, count, () -> clearFlushYoungPtes.call(mm, va, count) != 0);
     }
 

@@ -50,7 +50,7 @@ final class TagCalls {
     /** The scratch page from which the checker saves tags, in order to set a slot's saved tags. */
     private static final int FILL_PFN = 0xffffe;
 
-    /** Is set in a swap PTE that is passed to C, so that it is never 0, which stands for "no swap PTE". */
+    /** A bit that is set in every swap PTE passed to C. It keeps the PTE from being 0, which means "no swap PTE". */
     private static final long SWAP_PTE_MARK = 1L << 63;
 
     /** The snapshot of the initial state: the heap as at boot, and no known lock orders. */
@@ -166,7 +166,7 @@ final class TagCalls {
         return defines(tagBytes(geometry));
     }
 
-    /** Room for each slot's tags, and as much again for an index. */
+    /** Room for each slot's tags, and as much again for the C code's lookup structure, such as an XArray. */
     private static int heapBytes(Geometry geometry) {
         return SPARE_HEAP + 2 * geometry.slots() * tagBytes(geometry);
     }
@@ -222,12 +222,14 @@ final class TagCalls {
         handlers.put("folio_head", args -> folioHeadOf((int) args[0]));
         handlers.put("folio_nr_pages", args -> folioPagesOf((int) args[0]));
         handlers.put("page_flag", args -> pageFlag((int) args[0], flagOfBit((int) args[1])) ? 1 : 0);
+        // Sets PG_mte_tagged on behalf of a restore function that leaves this to its caller.
         handlers.put("flag_after_restore", args -> {
-            substituted(Substitution.FLAG_AFTER_RESTORE);
+            recordSubstitution(Substitution.FLAG_AFTER_RESTORE);
             return setTagged((int) args[0]);
         });
         handlers.put("set_tagged", args -> setTagged((int) args[0]));
         handlers.put("try_lock", args -> tryLock((int) args[0]));
+        // Tells the model that the C code has taken a lock of its own.
         handlers.put("own_lock", args -> {
             env.ownLockTaken();
             return 0;
@@ -253,7 +255,10 @@ final class TagCalls {
         return new MemMap();
     }
 
-    /** The array of {@code struct page}, in 64-bit words. Only {@code folio->swap} of the hook's folio is backed. */
+    /**
+     * The array of {@code struct page}, in 64-bit words. The C code may only read {@code folio->swap} of the hook's
+     * folio.
+     */
     private final class MemMap implements TableMemory.Entries {
         /** @throws Unsupported if the word is not {@code folio->swap} of the folio passed in */
         @Override
@@ -274,7 +279,7 @@ final class TagCalls {
     // ---- imports: allocations, locks and page flags
 
     /** Records a substitution for the report, unless the running call is the checker's own, on a scratch page. */
-    private void substituted(Substitution substitution) {
+    private void recordSubstitution(Substitution substitution) {
         if (runningHook == Hook.NONE || !isScratchPage(folioHead)) {
             coverage.substituted(substitution);
         }
@@ -306,7 +311,7 @@ final class TagCalls {
             throw new Trap("reads the swap entry of a page outside the folio that it was given");
         }
         if (runningHook == Hook.RESTORE && !modelHas(pfn, PageFlag.SWAPCACHE)) {
-            substituted(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
+            recordSubstitution(Substitution.SWAP_ENTRY_WITHOUT_CACHE);
         }
         return swapEntry(Ids.slot(folioSlot + pfn - folioHead));
     }
@@ -314,7 +319,7 @@ final class TagCalls {
     /** Decides whether an XArray gets no memory for a new node. Failures are injected only during a save. */
     private boolean xarrayNodeAllocationFails() {
         if (runningHook != Hook.SAVE) {
-            substituted(Substitution.RELIABLE_ALLOCATION);
+            recordSubstitution(Substitution.RELIABLE_ALLOCATION);
             return false;
         }
         return allocationFails();
@@ -323,7 +328,7 @@ final class TagCalls {
     /** Allocates from the C heap. Returns the address, or 0 (NULL) for an injected failure. */
     private long alloc(int bytes, boolean mayFail) {
         if (mayFail && runningHook != Hook.SAVE) {
-            substituted(Substitution.RELIABLE_ALLOCATION);
+            recordSubstitution(Substitution.RELIABLE_ALLOCATION);
         }
         if (mayFail && allocationFails()) {
             return 0;
@@ -356,13 +361,13 @@ final class TagCalls {
             return trap(messageAddress);
         }
         expectsWarning = false;
-        substituted(Substitution.EXPECTED_WARNING);
+        recordSubstitution(Substitution.EXPECTED_WARNING);
         return 0;
     }
 
-    /** Takes a lock of the C code. The arguments and the result are those of {@link LocksInC#lock}. */
+    /** Takes a lock of the C code. See {@link LocksInC#lock} for the arguments and the result. */
     private long lock(int address, int how, int place) {
-        // RCU has no address, and keeps no other task out.
+        // Address 0 is rcu_read_lock(), which excludes no other task, and so does not count as a lock.
         if (address != 0) {
             env.ownLockTaken();
         }
@@ -381,6 +386,7 @@ final class TagCalls {
             throw new Trap(
                     "takes PG_mte_lock without setting PG_mte_tagged: the next task to map the page waits forever");
         }
+        // The checker's own calls on a scratch page need no snapshot.
         if (!isScratchPage(folioHead)) {
             state = locks.save(heap.save());
         }
@@ -404,15 +410,15 @@ final class TagCalls {
     private boolean pageFlag(int pfn, PageFlag flag) {
         boolean answer = kernelHas(pfn, flag);
         if (answer != modelHas(pfn, flag)) {
-            substituted(Substitution.PAGE_FLAGS);
+            recordSubstitution(Substitution.PAGE_FLAGS);
         }
         return answer;
     }
 
     /**
-     * Returns a flag as Linux would have it during the running hook. That can differ from the model, which skips states
-     * that last for less than a step, such as the folio lock of a swap-in, and whose bulk operations skip the swap
-     * cache.
+     * Returns a flag as Linux would have it during the running hook. The model's flag can differ, for two reasons. The
+     * model skips states that last for less than a step, such as the folio lock during a swap-in. And the model's bulk
+     * operations bypass the swap cache.
      */
     private boolean kernelHas(int pfn, PageFlag flag) {
         if (!isInHookFolio(pfn)) {
@@ -447,6 +453,7 @@ final class TagCalls {
             return false;
         }
         if (flag == PageFlag.ANON) {
+            // PG_mte_tagged is taken as a sign that the folio has been mapped before.
             return modelHas(pfn, PageFlag.MAPPED) || modelHas(pfn, PageFlag.MTE_TAGGED);
         }
         return true;
@@ -543,8 +550,9 @@ final class TagCalls {
     /**
      * Calls {@code mte_sync_tags} for a PTE that is being set. Returns false if the user's files do not define it.
      *
-     * <p>Where the specification initialises tags in two steps, the C code does both in the first, so the second step
-     * only sets the flag.
+     * <p>The specification may initialise tags in two steps: first it takes PG_mte_lock and writes the tags, and later
+     * it sets PG_mte_tagged. The C function does both at once, so it is called only for the first step. For the second
+     * step, this method just sets the flag.
      */
     boolean trySyncTags(int mm, @VpnNo int va, long pte) {
         if (!hasSyncTags) {
@@ -596,7 +604,7 @@ final class TagCalls {
     byte @Nullable [] peekSavedTags(@SlotNo int slotNumber) {
         peekFoundTags = false;
         // An inspection counts for no coverage, and its changes to the heap are undone.
-        heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, PEEK_PFN, 1, 0)));
+        heap.rollBack(() -> sandbox.inspect(() -> restore(slotNumber, PEEK_PFN, /* count= */ 1, /* index= */ 0)));
         folioHead = 0; // no longer a scratch page, so later calls count again
         return peekFoundTags ? peekedTags.clone() : null;
     }
@@ -619,7 +627,7 @@ final class TagCalls {
             byte[] tags = savedTags.get(slotNumber);
             if (tags != null) {
                 System.arraycopy(tags, 0, fillTags, 0, fillTags.length);
-                prepare(FILL_PFN, Ids.slot(slotNumber), 1, 0);
+                prepare(FILL_PFN, Ids.slot(slotNumber), /* count= */ 1, /* index= */ 0);
             }
         }
         folioHead = 0; // no longer a scratch page, so later calls count again

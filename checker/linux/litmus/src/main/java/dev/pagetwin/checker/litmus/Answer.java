@@ -32,7 +32,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** The values of a fact that is one bit. */
     public static final String YES = "yes", NO = "no";
 
-    /** The data or tag of an access that has faulted, and a fact that a call does not have. */
+    /** The placeholder for a missing value: the data or tag of an access that faulted, or a fact that a call lacks. */
     public static final String NOTHING = "-";
 
     /** The value of a fact that this kernel does not report. */
@@ -44,7 +44,10 @@ public record Answer(List<Map<String, List<String>>> calls) {
     /** The values of {@link #SIGNAL}, in the order of {@link Observation.Fault}. */
     public static final List<String> SIGNALS = List.of("none", "SIGSEGV", "SIGBUS", "SEGV_MTESERR", "error");
 
-    /** The facts that {@code observe} has for each page: of its PTE, of its pagemap entry, and of its frame. */
+    /**
+     * The facts that {@code observe} has for each page: first the PTE's bits, then the pagemap entry's bits, then the
+     * state of the physical page.
+     */
     public static final List<String> PAGE_FACTS = List.of("""
             valid non-present user read-only young write cont sw-dirty special block
             present swapped file guard uffd-wp exclusive soft-dirty
@@ -52,7 +55,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
             mte-tagged resident mapcount node
             """.split("\\s+"));
 
-    /** The names of the facts of a page's swap slot. A kernel has them only if the test names one. */
+    /** The names of the facts of a page's swap slot. A kernel has them only if the test mentions one of them. */
     public static final String SAVED_TAGS = "saved-tags", SWAP_COUNT = "swap-count";
 
     /** The names of the facts that a call shows even if the test does not ask for them. A killed call shows none. */
@@ -71,7 +74,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
         return call.has(Arg.KILL) ? List.of() : names;
     }
 
-    /** Returns the values of a fact of a call, which is counted from 0. The list is never empty. */
+    /** Returns the values that a call has for a fact. Calls are numbered from 0. The list is never empty. */
     public List<String> values(int call, String fact) {
         return calls.get(call).getOrDefault(fact, List.of(NOTHING));
     }
@@ -90,8 +93,8 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     /**
-     * Finds the most similar of the other outcomes, and returns the facts in which this one differs from it. Empty if
-     * one of them agrees with this outcome, or if there are no others.
+     * Finds the most similar of the other outcomes, and returns the facts in which the two differ. The result is empty
+     * if any of the other outcomes agrees with this outcome, or if {@code others} is empty.
      */
     public Set<Fact> differencesFromClosest(List<Answer> others) {
         return others.stream()
@@ -100,7 +103,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
                 .orElse(Set.of());
     }
 
-    /** The facts that both outcomes know for some page, with different values. */
+    /**
+     * The facts for which the two outcomes have different values on some page. An unknown value differs from nothing.
+     */
     private Set<Fact> differencesFrom(Answer other) {
         Set<Fact> differences = new LinkedHashSet<>();
         for (Fact fact : Fact.of(List.of(this))) {
@@ -108,9 +113,9 @@ public record Answer(List<Map<String, List<String>>> calls) {
                     ? Math.max(fact.valuesIn(this).size(), fact.valuesIn(other).size())
                     : 0;
             for (int page = 0; page < pages; page++) {
-                String ours = fact.valueIn(this, page);
-                String theirs = fact.valueIn(other, page);
-                if (!ours.equals(theirs) && !ours.equals(UNKNOWN) && !theirs.equals(UNKNOWN)) {
+                String value = fact.valueIn(this, page);
+                String otherValue = fact.valueIn(other, page);
+                if (!value.equals(otherValue) && !value.equals(UNKNOWN) && !otherValue.equals(UNKNOWN)) {
                     differences.add(fact);
                 }
             }
@@ -141,7 +146,7 @@ public record Answer(List<Map<String, List<String>>> calls) {
             }
         }
 
-        /** Returns the facts, with a single value for each whose values are all equal. */
+        /** Returns the facts. If all values of a fact are equal, they are reduced to a single value. */
         public Map<String, List<String>> collapsed() {
             Map<String, List<String>> collapsed = new LinkedHashMap<>(valuesByName);
             collapsed.replaceAll((name, values) -> Set.copyOf(values).size() == 1 ? List.of(values.get(0)) : values);
@@ -150,8 +155,8 @@ public record Answer(List<Map<String, List<String>>> calls) {
     }
 
     /**
-     * The granules whose data and tags a {@code read} call shows: those that the program writes, or else granule 0. The
-     * other granules are checked too, but are not part of the outcome.
+     * The granules whose data and tags a {@code read} call shows. These are the granules that the program writes, or
+     * granule 0 if it writes none. The other granules are checked too, but are not part of the outcome.
      */
     public static int[] writtenGranules(Program program) {
         int[] granules = program.calls().stream()

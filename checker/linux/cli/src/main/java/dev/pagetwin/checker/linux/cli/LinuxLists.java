@@ -22,9 +22,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Makes the lists that {@code pagetwin linux list} prints, except for the start states ({@link StateList}). Each is a
- * {@link Catalog}, which has the same entries as lines of text and as JSON. The components of the records named
- * {@code ...Json} are the JSON keys.
+ * Makes the lists that {@code pagetwin linux list} prints, except for the start states ({@link StateList}). Each list
+ * is a {@link Catalog}, which holds its entries twice: as lines of text, and as JSON. The components of the records
+ * named {@code ...Json} are the JSON keys.
  */
 final class LinuxLists {
     private LinuxLists() {}
@@ -32,7 +32,7 @@ final class LinuxLists {
     /**
      * An entry of {@code list invariants}: a property, and the kinds of target that are checked for it.
      *
-     * @param modelled whether it is a property of the model too, and not only a rule for kernels
+     * @param modelled true if the model checks the property too; false if only real kernels are checked for it
      */
     private record CheckedProperty(Catalog.Property property, boolean modelled) {
         List<String> lines() {
@@ -46,6 +46,7 @@ final class LinuxLists {
             return new PropertyJson(property.json(), targets(), onKernels());
         }
 
+        /** The command-line options that select a target which is checked for this property. */
         private List<String> targets() {
             return Stream.concat(
                             modelled ? Stream.of("--design", "--source") : Stream.<String>empty(),
@@ -53,6 +54,7 @@ final class LinuxLists {
                     .toList();
         }
 
+        /** A property that needs a view of the kernel's internals can only be checked on a build from a tree. */
         private List<String> kernelTargets() {
             return switch (property.onKernels().basis()) {
                 case ANY_KERNEL -> List.of("--kernel", "--tree");
@@ -135,8 +137,9 @@ final class LinuxLists {
         List<String> parts = new ArrayList<>();
         parts.add(String.format("%-16s %s", promise.name(), check));
         parts.add(promise.text());
-        if (!promise.gap().isEmpty()) {
-            parts.add("not checked: " + promise.gap());
+        String uncheckedPart = promise.gap();
+        if (!uncheckedPart.isEmpty()) {
+            parts.add("not checked: " + uncheckedPart);
         }
         return parts;
     }

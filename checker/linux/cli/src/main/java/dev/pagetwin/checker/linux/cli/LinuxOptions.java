@@ -77,14 +77,17 @@ final class LinuxOptions {
         return value == null ? null : Llvm.find(value);
     }
 
-    /** The value of {@code --llvm}, or else of the environment's LLVM. As in kbuild, an empty one means gcc. */
+    /**
+     * The value of {@code --llvm}, or else of the environment's LLVM. Returns null for gcc. As in kbuild, an empty
+     * value means gcc.
+     */
     static @Nullable String llvmValue(@Nullable String option) {
         String value = option == null ? Subprocess.getenv("LLVM") : option;
         return value == null || value.isEmpty() ? null : value;
     }
 
     /**
-     * Validates these options, and combines them with the others into the request to build and test a tree.
+     * Validates these options, and combines them with the arguments into the request to build and test a tree.
      *
      * @throws BadInput if the tree is not a directory, {@code --fail-under} is not 0 to 100, {@code --lcov} is not
      *     writable, or the debug options conflict

@@ -58,6 +58,7 @@ final class ListCommand extends Command {
      */
     @Override
     public Integer call() {
+        // reject(mode, options) throws if the user gave one of the options, which have no effect in that mode.
         if (!list.equals("calls") && !word.isEmpty()) {
             throw new BadInput(word + ": has no effect with list " + list);
         }

@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The command {@code pagetwin linux replay}, which runs saved failures (counterexamples) again, on a kernel under QEMU
- * or on C files in the model. A step file, which lists operations of the model instead of system calls, runs only
- * there.
+ * or on C files in the model. A step file, which lists operations of the model instead of system calls, runs only in
+ * the model.
  */
 @CommandLine.Command(
         name = "replay",
@@ -78,6 +78,7 @@ final class ReplayCommand extends TargetCommand {
      */
     @Override
     public Integer call() {
+        // reject(mode, options) throws if the user gave one of the options, which have no effect in that mode.
         target.choose(this);
         target.acceptAnyCoverage(this);
         List<Path> inputs = CexFiles.files(files);
@@ -140,7 +141,7 @@ final class ReplayCommand extends TargetCommand {
 
     @Override
     protected boolean listsEveryTest() {
-        // With --quiet, the listing has only the failures.
+        // --quiet turns the listing on, because a quiet listing shows just the failures.
         return hasOneFile || verbose || target.wholeKernel() || root().quiet();
     }
 }

@@ -102,6 +102,7 @@ final class SetupCommand extends Command {
                     + cacheOptions.cache().root());
             return ExitCode.PASS;
         }
+        // Null without --kconfig, and empty for --kconfig without a file name.
         String config = kconfig;
         if (config != null) {
             reject("with --kconfig", "--cache");
@@ -138,7 +139,8 @@ final class SetupCommand extends Command {
     }
 
     /**
-     * Prints the options that a {@code .config} lacks, or without a file all that are needed. Returns the exit code.
+     * Prints the required options that a {@code .config} lacks. If {@code file} is empty, prints all the options that a
+     * kernel needs. Returns the exit code.
      */
     private int printKconfig(String file) {
         if (file.isEmpty()) {

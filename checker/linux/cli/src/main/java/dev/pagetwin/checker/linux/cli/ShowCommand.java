@@ -92,8 +92,8 @@ final class ShowCommand extends Command {
         CexFiles.Input input = CexFiles.input(given);
         StepShow steps = outputs.of(this);
         Output.checkFile("--c", reproducerFile);
-        KernelCex kernel = KernelMail.find(input.name(), input.bytes());
-        return kernel == null ? showSteps(given, input, steps) : showCalls(kernel, steps);
+        KernelCex kernelCex = KernelMail.find(input.name(), input.bytes());
+        return kernelCex == null ? showSteps(given, input, steps) : showCalls(kernelCex, steps);
     }
 
     /** The design that the options name, from C files or in Java; null if they name none. */
@@ -108,6 +108,7 @@ final class ShowCommand extends Command {
         if (onlyReproducer || !steps.usesDesign(input)) {
             reject("with --json, --quiet or --c, which do not run the steps", DESIGN_OPTIONS);
         }
+        // Translate first, so that steps without a C translation are rejected before anything is printed.
         String source = reproducerFile == null ? "" : reproducerSource(input.steps());
         if (!onlyReproducer || outputs.json()) {
             Design design = selectedDesign();

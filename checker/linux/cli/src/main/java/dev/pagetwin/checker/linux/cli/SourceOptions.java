@@ -131,6 +131,7 @@ final class SourceOptions {
     /** Applies a series in memory, and returns the new text of each changed file, by its path in the tree. */
     private Map<String, String> patchedFiles(Path tree, Path patch) {
         Series series = SeriesReader.read(tree, patch.toString(), System.in);
+        // base().files() lists the files in which the series' starting point differs from the user's tree.
         if (!series.base().files().isEmpty()) {
             throw new BadInput(
                     patch + ": has another base than the tree; with --source, the series must apply to the tree");

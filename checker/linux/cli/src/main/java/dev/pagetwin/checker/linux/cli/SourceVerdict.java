@@ -34,7 +34,7 @@ import java.util.function.Predicate;
  *
  * <p>If the files are patched, the verdict is about the patch alone. A failure that the <em>base</em> (the same files
  * without the patch) has too is <em>set aside</em>: the report names it, but it does not fail the run.
- * {@link InheritedFailures} decides which those are.
+ * {@link InheritedFailures} decides which failures are set aside.
  *
  * <p>A failure's <em>signature</em> is the line by which a {@code --baseline} file can accept it. The signatures of a
  * patch's failures get a prefix, so that a line which was written for the base does not accept them.
@@ -71,7 +71,8 @@ final class SourceVerdict {
     /** A random search, which goes on past the failures of the base. */
     RunResult check(RandomCheck.Settings settings) {
         return runAgainstBase(subject -> {
-            RandomCheck check = new RandomCheck(subject, compare, settings, context, isExcused(subject));
+            RandomCheck check = new RandomCheck(subject, compare, settings, context, excusedFailures(subject));
+            // Tell the search how many lines this class will add to its summary.
             check.leaveRoomFor(
                     () -> setAsideLines(baseFailureNames(design, subject)).size());
             RunResult result = check.run();
@@ -85,18 +86,19 @@ final class SourceVerdict {
         return reviewNotes;
     }
 
-    /** Replays counterexamples. One that fails on the base too is skipped. */
+    /** Replays counterexamples. A counterexample that fails on the base too is skipped. */
     RunResult replay(List<Path> files) {
         return runAgainstBase(subject -> new FileCheck(subject, compare, context).run(files));
     }
 
     /**
-     * Runs an exhaustive search. That cannot go on past a failure, so a failure of the base makes it INCONCLUSIVE.
+     * Runs an exhaustive search. This kind of search stops at its first failure, so a failure of the base makes it
+     * INCONCLUSIVE.
      *
      * @param search runs the search, and passes its failure to the given writer
      */
     RunResult explore(Function<FailureWriter, RunResult> search) {
-        List<TestResult> gaps = new ArrayList<>();
+        List<TestResult> inconclusive = new ArrayList<>();
         RunResult result = search.apply((cex, failing, notes) -> {
             if (!failing.failsWithoutPatch(
                     cex.bounds(), cex.compare(), Run.of(cex.bounds(), failing, cex.compare(), cex.ops()))) {
@@ -104,16 +106,17 @@ final class SourceVerdict {
             }
             String reason = "the base fails too (" + cex.divergence().brief()
                     + "), and an exhaustive search cannot go on past that; use pagetwin linux check";
-            gaps.add(ModelVerdicts.judge(new Gaps("search", List.of(reason))));
-            return gaps.get(0);
+            inconclusive.add(ModelVerdicts.judge(new Gaps("search", List.of(reason))));
+            return inconclusive.get(0);
         });
-        return gaps.isEmpty() ? result : new RunResult(gaps, List.of());
+        return inconclusive.isEmpty() ? result : new RunResult(inconclusive, List.of());
     }
 
     /**
-     * Returns the test by which the random search passes over a failure: the base has it, or the baseline accepts it.
+     * Returns a predicate for the failures that the random search ignores. A failure is ignored if the base has it too,
+     * or if the baseline accepts it.
      */
-    private Predicate<RandomSearch.Found> isExcused(SourceDesign subject) {
+    private Predicate<RandomSearch.Found> excusedFailures(SourceDesign subject) {
         InheritedFailures base = subject.inheritedFailures();
         return found -> {
             if (base != null && base.setsAside(found.preset().bounds(), compare, found.ops(), found.divergence())) {
@@ -130,7 +133,7 @@ final class SourceVerdict {
 
     /**
      * Runs a command, and sets the base's failures aside. A leak in the base ends each test that meets it, which could
-     * hide bugs of the patch. So if there is one, the command runs a second time without leak checks.
+     * hide bugs of the patch. So if the base leaks, the command runs a second time without leak checks.
      */
     private RunResult runAgainstBase(Function<SourceDesign, RunResult> command) {
         RunResult result = command.apply(design);
@@ -139,14 +142,15 @@ final class SourceVerdict {
         }
         InheritedFailures base = design.inheritedFailures();
         if (base == null || result.hasFailed()) {
-            return report(result, List.of(), Set.of());
+            return report(result, /* undecidedLeaks= */ List.of(), /* baseFailures= */ Set.of());
         }
         Set<String> baseFailures = new TreeSet<>(base.names());
         if (!base.hasLeak() || context.stop().requested()) {
-            return report(result, List.of(), baseFailures);
+            return report(result, /* undecidedLeaks= */ List.of(), baseFailures);
         }
 
-        // Where the base fails first, a failure of the patched code cannot be attributed. Keep those as a result.
+        // If the base fails earlier in a test than the patched code, we cannot tell whether the patch is to blame.
+        // Those tests are reported as INCONCLUSIVE.
         List<TestResult> undecidedLeaks = base.undecided().isEmpty()
                 ? List.of()
                 : List.of(ModelVerdicts.judge(new Gaps("leaks", base.undecided())));
@@ -160,15 +164,17 @@ final class SourceVerdict {
     }
 
     /**
-     * Makes the final result of a command: it prefixes the signatures, and adds the accepted failures and those of the
-     * base.
+     * Makes the final result of a command: it prefixes the signatures, and adds the accepted failures and the base's
+     * failures.
      *
-     * @param undecidedLeaks the result on the failures that the first of two runs could not attribute, if any
+     * @param undecidedLeaks an INCONCLUSIVE result if the first run had failures that may or may not be the patch's
+     *     fault; otherwise empty
      * @param baseFailures the names of the failures that were set aside
      */
     private RunResult report(RunResult result, List<TestResult> undecidedLeaks, Set<String> baseFailures) {
         List<TestResult> tests = new ArrayList<>();
         for (TestResult test : result.tests()) {
+            // A "known" result is a failure that the search ignored. It is kept only if the baseline accepted it.
             if (!test.known()) {
                 tests.add(test.isNewFailure() ? withPrefixedSignature(test) : test);
             } else if (result.hasFailed() && acceptedSignatures.contains(prefixed(test.signature()))) {
@@ -176,8 +182,8 @@ final class SourceVerdict {
             }
         }
         if (!result.hasFailed()) {
-            // The set is used whole only without a failure. After one, its contents depend on the timing of the
-            // threads.
+            // List all accepted signatures only if the search ran to its end. If a failure stopped it, the set depends
+            // on the timing of the threads, and the report would differ from run to run.
             acceptedSignatures.forEach(signature -> tests.add(acceptedFailure(signature)));
             tests.addAll(undecidedLeaks);
         }

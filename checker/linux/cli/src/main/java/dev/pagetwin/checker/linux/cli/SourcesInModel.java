@@ -33,14 +33,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The first stage of {@code linux check --tree}. A few kernel C files ({@link KernelSource}) can be compiled against
- * stub headers, and run on pagetwin's model without a kernel. If a series changes one, this tests it as
- * {@code linux check --source --patch} would:
+ * stub headers, and run on pagetwin's model without a kernel. If a patch series changes one of these files, this class
+ * tests the file as {@code linux check --source --patch} would:
  *
  * <ol>
  *   <li>Copy the file and its headers, as they are before the series, to a temporary directory.
  *   <li>Compile them with and without the series.
  *   <li>Run a random search, in which {@link SourceVerdict} ignores the failures that both versions have.
- *   <li>If that fails, but the series also changes a header that a stub replaces, the result is only INCONCLUSIVE.
+ *   <li>If the search fails, but the series also changes a header that a stub replaces, the result is only
+ *       INCONCLUSIVE.
  * </ol>
  *
  * @param patch the value of {@code --patch}, for the replay command
@@ -85,7 +86,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         } catch (BadInput e) {
             throw new Unsupported(e.lines());
         } catch (SourceException e) {
-            // Only the kernel's build can tell whether a compiler error is the series' fault.
+            // A compiler error may be the fault of our stub headers, so it is not reported as a bug of the series.
             String error = e.lines().stream()
                     .filter(line -> line.contains("error: "))
                     .findFirst()
@@ -106,7 +107,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
         for (String name : names) {
             Path copy = baseDirectory.resolve(name);
             Files.createDirectories(copy.resolveSibling("."));
-            // The overlay has an entry only for a file that differs from the user's tree.
+            // The entry is null if the unpatched file is the same as in the user's tree.
             Overlay.Entry entry = series.base().files().get(name);
             if (entry == null && Files.exists(tree.resolve(name))) {
                 Files.copy(tree.resolve(name), copy);
@@ -126,7 +127,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
 
     /**
      * Returns the headers that the series changes and the file may use, but that the model replaces by stubs. The file
-     * may use any header of its architecture, and those that it includes by name.
+     * may use any header of its architecture, and any header that it names in an {@code #include}.
      */
     private static List<String> changedStubs(KernelSource source, Series series, Path baseDirectory) {
         Path file = baseDirectory.resolve(source.path());
@@ -147,7 +148,7 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
 
     /**
      * Turns a failure into an INCONCLUSIVE result. The model has not seen the series' changes to stubbed headers, and
-     * those may be what makes the rest of the series correct.
+     * these changes may be what makes the rest of the series correct.
      */
     private static RunResult asInconclusive(RunResult failed, List<String> stubbedHeaders) {
         List<String> reasons = failed.tests().stream()
@@ -164,10 +165,12 @@ record SourcesInModel(@Nullable Path patch) implements ModelCheck {
      */
     private String replayOptions(KernelSource source, Path tree, Series series) {
         String options = " --source " + String.join(",", source.files()) + KernelOptions.shellOption("--tree", tree);
-        if (series.base().files().isEmpty()) {
+        boolean treeIsBeforeSeries = series.base().files().isEmpty();
+        if (treeIsBeforeSeries) {
             return options + KernelOptions.shellOption("--patch", patch);
         }
-        return series.patched().files().isEmpty() ? options : options + ", once the tree has the whole series";
+        boolean treeHasSeries = series.patched().files().isEmpty();
+        return treeHasSeries ? options : options + ", once the tree has the whole series";
     }
 
     /** Runs the random search, and names its results after the file. */

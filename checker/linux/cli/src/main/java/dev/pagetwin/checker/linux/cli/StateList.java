@@ -29,9 +29,9 @@ import java.util.stream.Stream;
  * Makes the output of {@code pagetwin linux list states}.
  *
  * <p>A search on a kernel begins in <em>start states</em>. Each is a folio in some condition, described by one value
- * for each dimension, such as {@code backing=shared,folio=pmd}. Without a kernel, the list explains each value. With
- * one, it shows whether the kernel really gets into the conditions that the values claim: a request for a THP, say, may
- * be refused.
+ * for each dimension, such as {@code backing=shared,folio=pmd}. Without a kernel, the list explains each value. With a
+ * kernel, the list shows whether each requested condition really arises. For example, the kernel may refuse a request
+ * for a THP.
  */
 final class StateList {
     private StateList() {}
@@ -63,9 +63,9 @@ final class StateList {
     }
 
     /**
-     * Builds a set of start states that covers all values on a kernel. For each value, it counts the states that claim
-     * it, and those whose pages really show it. A state that cannot be built may show a security bug, so it is not
-     * named.
+     * Builds enough start states on a kernel to cover all values. For each value, two numbers are printed. "Claimed"
+     * counts the start states that ask for the value. "Observed" counts the start states whose pages really have it. A
+     * start state that cannot be built is not named, because its failure may reveal a security bug.
      */
     static Catalog observed(Runner runner, Progress progress) {
         Capabilities kernel = FeatureProbe.features(runner);
@@ -81,6 +81,7 @@ final class StateList {
             List<PageState> pages = buildAndReadPages(runner, kernel, start);
             if (!pages.isEmpty()) {
                 built++;
+                // value.shows() is what the pages look like if they have the value. It is empty if that cannot be seen.
                 start.values().stream().filter(start::tests).forEach(value -> claimed[value.id()]++);
                 start.confirmedBy(pages).stream()
                         .filter(value -> start.tests(value) && !value.shows().isEmpty())
@@ -119,6 +120,7 @@ final class StateList {
         }
         Program program =
                 space.program(space.observation(/* withCounters= */ false)).then(space.readBack());
+        // The program pauses at its end. If it did not get that far, the state could not be built.
         Outcome outcome = runner.pauseAfter(null, program);
         return outcome.paused()
                 ? Behaviour.of(program, outcome.trace(), /* first= */ 1, Map.of())

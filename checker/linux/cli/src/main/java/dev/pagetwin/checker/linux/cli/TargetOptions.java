@@ -80,7 +80,7 @@ final class TargetOptions {
         validate(command);
     }
 
-    /** Rejects those of these options that the target would ignore. */
+    /** Rejects each option that the chosen target would ignore. */
     void validate(Command command) {
         if (!kernel.given()) {
             command.reject("without --kernel", "--modules");
@@ -121,7 +121,7 @@ final class TargetOptions {
 
     /**
      * Opens the kernel of {@code linux run}. With several kernels, or with designs (implementations that run on the
-     * model), it returns a comparison that has a column for each.
+     * model), it returns a comparison. The comparison prints a table of outcomes, with one column per kernel or design.
      */
     OpenKernel openForTests(Command command, RunContext context, List<LitmusDesigns.Judged> designs) {
         Map<String, KernelOptions> named = kernel.byKernel();
@@ -156,7 +156,7 @@ final class TargetOptions {
         Setup.Prepared prepared = options.prepare(cache.cache(), command, context.progress());
         return new KernelTarget(
                 prepared.vm(),
-                null,
+                /* base= */ null,
                 options.shellOptions(),
                 options.isStock() ? StockBaselines.ofSeries(prepared.image().name()) : List.of(),
                 searchSettings(command, search),
@@ -205,7 +205,7 @@ final class TargetOptions {
         }
         Setup setup = kernel.setup(cache.cache(), command, context.progress());
         try {
-            return tests.compile(new ProgramBuilder(setup, null, Overlay.NONE, context.progress()));
+            return tests.compile(new ProgramBuilder(setup, /* linux= */ null, Overlay.NONE, context.progress()));
         } catch (SetupException e) {
             throw new BadInput(String.valueOf(e.getMessage()));
         }

@@ -33,6 +33,7 @@ public record Clang(Path clang, Path linker) {
         for (String version : VERSION_SUFFIXES) {
             Path clang = Subprocess.onPath("clang" + version);
             Path linker = Subprocess.onPath("wasm-ld" + version);
+            // A program without a version suffix may be too old, so it is asked for its version.
             if (clang != null && linker != null && (!version.isEmpty() || isSupported(clang))) {
                 return new Clang(clang, linker);
             }
@@ -52,7 +53,7 @@ public record Clang(Path clang, Path linker) {
      * Compiles one file.
      *
      * @param source the path, as diagnostics should show it
-     * @param lines instruments the file's lines, or null
+     * @param lines inserts the line probes, which are calls that record each source line that runs; null for no probes
      * @param object the output file; intermediate files go in the same directory
      * @throws SourceException if the file does not compile, with clang's diagnostics
      */
@@ -62,8 +63,8 @@ public record Clang(Path clang, Path linker) {
     }
 
     /**
-     * Compiles a file that was generated from a C file. With line probes, it is compiled to assembly, which gets the
-     * probes and is then assembled.
+     * Compiles a file that was generated from a C file. If {@code lines} is given, this takes three steps: compile to
+     * assembly, insert the line probes into the assembly, and assemble it.
      *
      * @param source a copy of the C file with coverage probes, or IR written by {@link #translate}
      * @param original the original C file
@@ -81,17 +82,17 @@ public record Clang(Path clang, Path linker) {
         arguments.addAll(List.of("-g", "-S", source.toString(), "-o", assembly.toString()));
         run(clang, arguments, object);
         try {
-            int count = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
+            int lineCount = (int) Files.readString(original, StandardCharsets.ISO_8859_1)
                     .lines()
                     .count();
-            Files.writeString(assembly, lines.mark(Files.readString(assembly), original, count));
+            Files.writeString(assembly, lines.mark(Files.readString(assembly), original, lineCount));
         } catch (IOException e) {
             throw new SourceException(assembly + ": " + e.getMessage());
         }
-        List<String> target = options.stream()
+        List<String> targetOptions = options.stream()
                 .filter(option -> option.matches("--target=.*|-m.*"))
                 .toList();
-        List<String> assemble = new ArrayList<>(target);
+        List<String> assemble = new ArrayList<>(targetOptions);
         assemble.addAll(List.of("-c", assembly.toString(), "-o", object.toString()));
         run(clang, assemble, object);
     }
@@ -146,6 +147,7 @@ public record Clang(Path clang, Path linker) {
                 "-M", "-MG", "-MF", list.toString(), source.toAbsolutePath().toString()));
         run(clang, arguments, list);
         try {
+            // The output is a make rule. Headers that were found have absolute paths, and missing headers do not.
             return Stream.of(Files.readString(list).split("[\\s\\\\]+"))
                     .filter(name -> name.endsWith(".h") && !name.startsWith("/"))
                     .toList();

@@ -36,7 +36,9 @@ public final class LineProbes {
      * The C source of the probe runtime. Compile it uninstrumented and link it last, so that its globals follow the
      * user's. Probe 0 counts a step without recording a line.
      *
-     * @param blocks the number of coverage probes; each calls the host until the host has counted it
+     * @param blocks the number of basic blocks with a coverage probe ({@code pt_enter}). Each of these probes calls
+     *     Java ({@code pt_called}) until Java has counted the block. Their flags follow the line flags in
+     *     {@code pt_ran}
      */
     public String counter(int blocks) {
         return """
@@ -89,6 +91,7 @@ public final class LineProbes {
         fileNames.add(String.valueOf(source.getFileName()));
         firstProbes.add(start + lineCount);
         StringBuilder marked = new StringBuilder(DECLARATIONS);
+        // The number that the assembly gives to the C file; empty until its .file directive is seen.
         String fileNumber = "";
         int currentProbe = 0;
         // The probe to insert before the next instruction, or -1.
@@ -99,6 +102,7 @@ public final class LineProbes {
             if (file.matches() && isSameFile(source, file)) {
                 fileNumber = String.valueOf(file.group(1));
             } else if (loc.matches() && fileNumber.equals(loc.group(1)) && !"0".equals(loc.group(2))) {
+                // A line of the C file. Line 0, which was excluded above, marks code without a source line.
                 int probe = start + Integer.parseInt(String.valueOf(loc.group(2))) - 1;
                 if (probe != currentProbe) {
                     pendingProbe = probe;
@@ -121,7 +125,7 @@ public final class LineProbes {
         return marked.toString();
     }
 
-    /** clang may split a path into directory and file name at any separator. */
+    /** Whether a {@code .file} directive names the source. clang may split the path at any slash. */
     private static boolean isSameFile(Path source, Matcher file) {
         Path named = Path.of(String.valueOf(file.group(2))).resolve(String.valueOf(file.group(3)));
         return named.normalize().equals(source.toAbsolutePath().normalize());

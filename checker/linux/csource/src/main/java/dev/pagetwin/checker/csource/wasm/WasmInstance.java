@@ -21,9 +21,9 @@ import run.endive.wasm.types.MemoryLimits;
  * A sandbox: one running instance of a {@link WasmModule}. The C code in it can access only its own memory and the
  * imports that it is given. Not thread-safe.
  *
- * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}. If the module has
- * {@link LineProbes}, which are inserted code that counts and marks each source line that runs, each call gets a step
- * limit, and a crash becomes a {@link Trap} that names the source line.
+ * <p>Java calls C through an {@link Export}, and C calls Java through an {@link ImportHandler}. A module may have
+ * {@link LineProbes}: inserted code that counts and marks each source line that runs. With these probes, each call gets
+ * a limit on its <em>steps</em> (executed lines), and a crash becomes a {@link Trap} that names the source line.
  */
 public final class WasmInstance {
     /** The Java implementation of a function that C imports. */
@@ -52,7 +52,7 @@ public final class WasmInstance {
 
     private static final long[] NO_RESULT = {};
     /** Marks an import that has no handler. It is never called. */
-    private static final ImportHandler UNKNOWN = arguments -> 0;
+    private static final ImportHandler NO_HANDLER = arguments -> 0;
 
     private final WasmModule code;
     private final Instance instance;
@@ -79,15 +79,15 @@ public final class WasmInstance {
         this.code = code;
         List<ImportFunction> hostFunctions = new ArrayList<>();
         for (WasmModule.Import imported : code.imports()) {
-            ImportHandler handler = handlers.getOrDefault(imported.name(), UNKNOWN);
-            boolean returns = !imported.type().returns().isEmpty();
+            ImportHandler handler = handlers.getOrDefault(imported.name(), NO_HANDLER);
+            boolean returnsValue = !imported.type().returns().isEmpty();
             hostFunctions.add(new HostFunction(
                     imported.module(), imported.name(), imported.type(), (caller, arguments) -> {
-                        if (handler == UNKNOWN) {
+                        if (handler == NO_HANDLER) {
                             throw new Trap("a call of " + imported.name() + ", which is undefined");
                         }
                         long value = handler.to(arguments);
-                        return returns ? new long[] {value} : NO_RESULT;
+                        return returnsValue ? new long[] {value} : NO_RESULT;
                     }));
         }
         this.instance = Instance.builder(code.module())
@@ -111,13 +111,13 @@ public final class WasmInstance {
         return (int) instance.exports().global(name).getValue();
     }
 
-    /** The end address of the C globals, excluding those of the line probes. */
+    /** The end address of the C globals, excluding the variables of the line probes. */
     public int variablesEnd() {
         int end = address("__data_end");
         if (!hasProbes()) {
             return end;
         }
-        // The probes' variables come last, so the others end where the first of those begins.
+        // The probes' variables come last, so the user's globals end at the lowest address of a probe variable.
         int firstOfProbes = Math.min(stepsAddress, Math.min(lineAddress, address("pt_ran")));
         return Math.min(end, firstOfProbes);
     }
@@ -129,8 +129,8 @@ public final class WasmInstance {
     }
 
     /**
-     * Calls a C function with a fresh step limit. The call may be nested in another one, so the outer call's stack
-     * pointer and remaining steps are restored however this one ends.
+     * Calls a C function with a fresh step limit. The call may be nested in an outer call. So the outer call's stack
+     * pointer and remaining steps are restored afterwards, even after an exception.
      */
     private long call(ExportFunction function, long[] arguments) {
         long outerStack = stackPointer == null ? 0 : stackPointer.getValue();
@@ -173,7 +173,9 @@ public final class WasmInstance {
         return previous;
     }
 
-    /** Runs calls that only read the C's state for the checker: they count for neither trace nor coverage. */
+    /**
+     * Runs calls that only read the C code's state for the checker. They are left out of the trace and the coverage.
+     */
     public void inspect(Runnable calls) {
         BitSet previous = trace(null);
         inspecting = true;

@@ -44,13 +44,15 @@ record WholeCall(Call call) implements Moves.Move {
     private static final Choosing USUAL = new UsualChoices(op -> true, /* isRecent= */ true);
 
     /**
-     * A value after {@code =} in the notation of steps, which the page shows: an address such as {@code v2}, an offset
-     * such as {@code o1}, or a hex digit for a tag or datum. A call needs these as decimal numbers.
+     * Matches a value after {@code =} that is written in the notation of steps, as the live page shows them: an address
+     * such as {@code v2}, an offset such as {@code o1}, or a hex digit for a tag or datum. A call needs these as
+     * decimal numbers.
      */
     private static final Pattern VALUE_OF_STEP = Pattern.compile("(?<==)([vo]\\d+|[a-f])\\b");
 
     /**
-     * The calls that the page does not suggest: the model takes them for granted, or they act like another call in it.
+     * The calls that the live page does not suggest. In the model, each either has no effect of its own or duplicates
+     * another call.
      */
     private static final Set<CallType> NOT_OFFERED = EnumSet.of(
             CallType.OBSERVE,
@@ -73,9 +75,8 @@ record WholeCall(Call call) implements Moves.Move {
     }
 
     /**
-     * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, the selected
-     * page.
-     */
+     * Parses a line that the user has typed. Missing processes and addresses are taken from {@code near}, which
+     * describes the memory page that the user has selected. */
     static WholeCall parse(String line, Surroundings near) {
         List<String> arguments = CallType.named(line.split(" ", 2)[0]).args().stream()
                 .map(Arg::text)
@@ -89,23 +90,28 @@ record WholeCall(Call call) implements Moves.Move {
         }
     }
 
+    private static boolean isModelled(Call call) {
+        return CallPlans.lacking(call) == null;
+    }
+    
     /** Converts a match of {@link #VALUE_OF_STEP}: {@code b} becomes {@code 11}, and {@code v2} becomes {@code 2}. */
     private static String inDecimal(String value) {
         return value.length() == 1 ? String.valueOf(Integer.parseInt(value, 16)) : value.substring(1);
     }
 
     /**
-     * The calls of one type that the page suggests for a process: the usual variants, on the selected page and on its
-     * whole folio. Variants that the model lacks are left out.
+     * Returns the calls of one type that the live page suggests for a process. A <em>form</em> is the call with one
+     * usual set of arguments. Each form is offered for the selected memory page, and again for its whole folio. Forms
+     * that the model cannot run are left out.
      */
     static List<WholeCall> forms(CallType type, MmId mm, Surroundings near) {
-        if (NOT_OFFERED.contains(type) || CallPlans.lacking(Call.of(type)) != null) {
+        if (NOT_OFFERED.contains(type) || !isModelled(Call.of(type))) {
             return List.of();
         }
 
         List<Call> usual = new ArrayList<>(AnyCalls.formsOf(type));
-        // The page shows the first form, and false sorts first. So mmap starts with a tagged mapping, and any other
-        // call with a form that is not just its defaults.
+        // The live page displays the first form, so put an interesting form first. For mmap, that is a tagged mapping.
+        // For other calls, it is a form with a non-default argument. A key of false sorts first.
         usual.sort(
                 Comparator.comparing(form -> type == CallType.MMAP ? !form.has(Arg.MTE) : form.equals(Call.of(type))));
         if (type == CallType.MMAP) {
@@ -119,7 +125,7 @@ record WholeCall(Call call) implements Moves.Move {
                         .with(Arg.TO, near.hole().index())
                         .with(Arg.TAG, 1)
                         .with(Arg.DATA, 1))
-                .filter(form -> CallPlans.lacking(form) == null)
+                .filter(form -> isModelled(form))
                 .toList();
         Stream<Call> onFolio = forms.stream()
                 .filter(form -> type.takes(Arg.LEN))
@@ -142,6 +148,7 @@ record WholeCall(Call call) implements Moves.Move {
 
     @Override
     public List<Op> steps(Machine start) {
+        // A dry run, which only collects the steps.
         CallInProgress trial = begin(start);
         requireEffect(trial.finishFrom(start), trial, start);
         return trial.steps();
@@ -175,20 +182,20 @@ record WholeCall(Call call) implements Moves.Move {
                             ? "one of its steps is not, or the machine has no room"
                             : "it waits; in progress: " + String.join(", ", unfinished));
         }
-        Optional<String> lacking = remark(last, Remark.Kind.LACKS);
+        Optional<String> lacking = firstRemark(last, Remark.Kind.LACKS);
         if (lacking.isPresent()) {
             throw refusal("the model lacks " + lacking.get());
         }
         if (ended.steps().isEmpty()) {
-            throw refusal(remark(last, Remark.Kind.RESULT)
-                    .or(() -> remark(last, Remark.Kind.SIGNAL))
+            throw refusal(firstRemark(last, Remark.Kind.RESULT)
+                    .or(() -> firstRemark(last, Remark.Kind.SIGNAL))
                     .map(end -> "it only gives " + end)
                     .orElse("it has nothing to do"));
         }
     }
 
     /** The text of a move's first remark of this kind, such as the call's result. */
-    private static Optional<String> remark(PlanMove move, Remark.Kind kind) {
+    private static Optional<String> firstRemark(PlanMove move, Remark.Kind kind) {
         return move.remarks().stream()
                 .filter(remark -> remark.kind() == kind)
                 .map(Remark::value)
@@ -201,6 +208,7 @@ record WholeCall(Call call) implements Moves.Move {
      */
     private void checkArguments(Machine machine) {
         Bounds bounds = machine.bounds();
+        // Indexes and values count from 0, so using number n needs a machine with n + 1 of them.
         requireAtMost(1 + Math.max(call.mm(), call.get(Arg.CHILD)), bounds.mms(), "address space");
         if (call.type().takes(Arg.VA)) {
             requireAtMost(Math.max(call.range().end(), call.destination().end()), bounds.vas(), "virtual page");

@@ -88,9 +88,11 @@ final class DirectoryEvents implements AutoCloseable {
         for (WatchKey key = service.poll(); key != null; key = service.poll()) {
             Path directory = (Path) key.watchable();
             for (WatchEvent<?> event : key.pollEvents()) {
+                // An overflow event, which means that events were lost, names no file.
                 changed.add(event.context() instanceof Path name ? directory.resolve(name) : directory);
             }
-            if (!key.reset()) {
+            boolean directoryIsGone = !key.reset();
+            if (directoryIsGone) {
                 changed.add(directory);
             }
         }

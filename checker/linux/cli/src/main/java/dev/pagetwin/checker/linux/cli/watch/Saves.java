@@ -46,7 +46,7 @@ final class Saves implements AutoCloseable {
     /** The tests that are new or changed, and the changed files of the kernel. */
     record Saved(List<Path> tests, SortedSet<Path> kernelFiles) {}
 
-    /** A stamp for each test and each file of the kernel that exists. Every save changes it. */
+    /** A stamp for each test and each file of the kernel that exists. Every save of a file changes its stamp. */
     private record Stamps(Map<Path, String> tests, Map<Path, String> kernelFiles) {}
 
     Saves(Watch.Inputs inputs) {
@@ -74,13 +74,13 @@ final class Saves implements AutoCloseable {
         Stamps latest = stampsOfLastRun;
         while (!stop.requested()) {
             LockSupport.parkNanos(QUIET.toNanos());
-            List<Path> sources = tree == null ? List.of() : tree.take();
-            kernelFiles.addAll(sources);
+            List<Path> changedSources = tree == null ? List.of() : tree.take();
+            kernelFiles.addAll(changedSources);
             Stamps earlier = latest;
             if (!events.take().isEmpty()) {
                 latest = stampFiles();
             }
-            boolean isQuiet = sources.isEmpty() && latest.equals(earlier);
+            boolean isQuiet = changedSources.isEmpty() && latest.equals(earlier);
             boolean hasChanges = !kernelFiles.isEmpty() || !latest.equals(stampsOfLastRun);
             if (isQuiet && hasChanges) {
                 kernelFiles.addAll(newOrChanged(stampsOfLastRun.kernelFiles(), latest.kernelFiles()));
@@ -112,7 +112,7 @@ final class Saves implements AutoCloseable {
         for (Path argument : inputs.tests()) {
             for (Path test : testsOf(CexFiles.named(argument))) {
                 String stamp = filesOf(test).stream().map(this::stamp).collect(Collectors.joining());
-                // A selftest may exist only in the series.
+                // An empty stamp means that the files are missing. A selftest is kept anyway: the series may add it.
                 boolean isSelftest = tree != null && test.normalize().startsWith(UserProgram.SELFTESTS);
                 if (!stamp.isEmpty() || isSelftest) {
                     tests.put(test, stamp);
@@ -138,7 +138,8 @@ final class Saves implements AutoCloseable {
     }
 
     /**
-     * The files that a test is made from: those that it names, the headers of C files, and the source of a selftest.
+     * The files that a test is made from: the files on its command line, the headers that its C files include, and the
+     * C source of a selftest.
      */
     private static List<Path> filesOf(Path test) {
         List<Path> files = new ArrayList<>();
@@ -155,11 +156,13 @@ final class Saves implements AutoCloseable {
 
     /**
      * The files that the kernel is made from, apart from the sources of a tree: git's HEAD, patches, configs and
-     * images. A directory holds patches if there is a tree, and is a build tree otherwise.
+     * images. With {@code --tree}, a directory among the inputs holds patches. Without it, a directory is a kernel's
+     * build directory.
      */
     private List<Path> kernelFiles() {
         List<Path> files = new ArrayList<>(tree == null ? List.of() : tree.headFiles());
         for (Path path : inputs.kernelFiles()) {
+            // A file named "series" is quilt's list of the patches that lie beside it.
             if (path.endsWith("series") && Files.isRegularFile(path)) {
                 files.addAll(patchesBelow(Directories.parent(path)));
             } else if (!Files.isDirectory(path)) {

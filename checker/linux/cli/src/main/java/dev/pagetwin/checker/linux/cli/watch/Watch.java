@@ -26,7 +26,8 @@ public final class Watch {
      *
      * @param tests the arguments of {@code run}
      * @param tree the source tree of {@code --tree}, or null
-     * @param kernelFiles with a tree, its config and its series; else images, packages and build trees
+     * @param kernelFiles with a tree, the config and the patch series; without a tree, the kernel images, packages and
+     *     build directories
      */
     public record Inputs(List<Path> tests, @Nullable Path tree, List<Path> kernelFiles) {}
 
@@ -60,6 +61,7 @@ public final class Watch {
     public int follow(Inputs inputs) {
         inputs.tests().forEach(Watch::rejectStream);
         inputs.kernelFiles().forEach(Watch::rejectStream);
+        // From now on, Ctrl-C only sets command.stop(), which the loop below polls.
         command.pollsStop();
         try (Saves saves = new Saves(inputs)) {
             saves.start();
@@ -86,8 +88,9 @@ public final class Watch {
     }
 
     /**
-     * Runs the tests after a save. Those without a result run first, and the saved ones last and separately, so that an
-     * error in another file does not hide their result.
+     * Runs the tests after a save, in two separate runs. The first run retries the tests that ended in an error last
+     * time. The second run has the saved tests. This way, an error in another file cannot hide the result of a saved
+     * test.
      */
     private void runAfterSave(Saves.Saved saved, List<Path> allTests) {
         boolean newKernel = !saved.kernelFiles().isEmpty();
@@ -113,7 +116,7 @@ public final class Watch {
      * Runs tests, and records the exit code. An error that would normally end the command is only printed.
      *
      * @param arguments the files and directories to run
-     * @param tests the same, with each directory replaced by its tests
+     * @param tests {@code arguments}, with each directory replaced by its tests
      */
     private void run(List<Path> arguments, List<Path> tests) {
         // The program's list of errors in writing output files, which it would otherwise print only at exit.

@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: a quote or a comment
- * that does not end is punctuation. It allocates nothing for a token, since it reads megabytes for each object of a
- * kernel.
+ * A cursor over the tokens of C or assembly, before or after preprocessing. It accepts any text: if a literal or a
+ * comment is never closed, its opening character counts as punctuation. It allocates nothing for a token, since it
+ * reads megabytes for each object file of a kernel.
  */
 public final class Lexer {
     public enum Kind {
@@ -21,12 +21,13 @@ public final class Lexer {
         NEWLINE
     }
 
+    /** A ready-made string for each ASCII character, so that {@link #text} need not allocate one. */
     private static final String[] ASCII =
             IntStream.range(0, 128).mapToObj(Character::toString).toArray(String[]::new);
 
     private final String source;
 
-    /** The same text. Without the optimising compiler, an array is faster to read than a string. */
+    /** A copy of {@link #source}. Without the JVM's optimising compiler, an array is faster to read than a string. */
     private final char[] chars;
 
     private Kind kind = Kind.NEWLINE;
@@ -71,8 +72,8 @@ public final class Lexer {
         } else if (first == '"' || first == '\'') {
             readLiteral(first);
         } else if (first == '/') {
-            readComment();
-        } else if (end < chars.length && isOneOperator(first, chars[end])) {
+            readCommentIfAny();
+        } else if (end < chars.length && isTwoCharacterOperator(first, chars[end])) {
             end++;
         }
         return true;
@@ -99,7 +100,7 @@ public final class Lexer {
 
     /**
      * Extends the current token over the characters that follow it, as long as they are in {@code characters}. Does
-     * nothing unless the token also begins with one of those.
+     * nothing unless the token also begins with one of these characters.
      */
     public void joinAdjacent(String characters) {
         if (characters.indexOf(chars[start]) < 0) {
@@ -121,10 +122,11 @@ public final class Lexer {
     private static boolean isWordPart(char c) {
         boolean isLetter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
         boolean isDigit = c >= '0' && c <= '9';
-        return isLetter || isDigit || c == '_' || c == '$' || c > '~';
+        boolean isBeyondPrintableAscii = c > '~';
+        return isLetter || isDigit || c == '_' || c == '$' || isBeyondPrintableAscii;
     }
 
-    private static boolean isOneOperator(char first, char second) {
+    private static boolean isTwoCharacterOperator(char first, char second) {
         return switch (first) {
             case '+', '&', '|' -> second == first;
             case '-' -> second == '-' || second == '>';
@@ -134,6 +136,7 @@ public final class Lexer {
         };
     }
 
+    /** Skips white space and backslash-newline pairs, but not a bare newline, which is a token. */
     private int skipSpace(int from) {
         int at = from;
         while (at < chars.length) {
@@ -149,6 +152,7 @@ public final class Lexer {
         return at;
     }
 
+    /** Extends the token to its closing quote. If the line has none, the token stays one punctuation character. */
     private void readLiteral(char quote) {
         for (int at = start + 1; at < chars.length; at++) {
             char c = chars[at];
@@ -164,7 +168,7 @@ public final class Lexer {
         }
     }
 
-    private void readComment() {
+    private void readCommentIfAny() {
         if (source.startsWith("//", start)) {
             int newline = source.indexOf('\n', start);
             kind = Kind.COMMENT;

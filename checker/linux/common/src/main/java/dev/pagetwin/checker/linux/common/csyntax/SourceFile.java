@@ -29,6 +29,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
 
     private static List<SourceFunction> functions(String path, List<Unit> units) {
         List<SourceFunction> functions = new ArrayList<>();
+        // The index of the current function's first unit, or -1 between functions.
         int start = -1;
         for (int i = 0; i < units.size(); i++) {
             Unit unit = units.get(i);
@@ -57,17 +58,20 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return signature.is(Unit.Kind.SIGNATURE) ? signature.name() : argument;
     }
 
-    /** A function's words, and those of this file's macros that it uses. Comments and layout do not change them. */
+    /**
+     * Returns the words of a function, followed by the words of each macro that it uses and that this file defines. The
+     * result does not depend on comments or layout.
+     */
     public List<String> withMacros(SourceFunction function) {
-        Map<String, List<Unit>> unused = units.stream()
+        Map<String, List<Unit>> macrosNotYetAdded = units.stream()
                 .filter(unit ->
                         unit.is(Unit.Kind.DEFINITION) && unit.words().get(0).equals("#"))
                 .collect(Collectors.groupingBy(Unit::name, HashMap::new, Collectors.toList()));
         List<String> words = new ArrayList<>();
         function.units().forEach(unit -> words.addAll(unit.words()));
-        // The list grows during this loop, so macros that macros use are added too, each only once.
+        // The list grows during this loop, so a macro that is used by another macro is added too. Each is added once.
         for (int i = 0; i < words.size(); i++) {
-            List<Unit> definitions = unused.remove(words.get(i));
+            List<Unit> definitions = macrosNotYetAdded.remove(words.get(i));
             if (definitions != null) {
                 definitions.forEach(unit -> words.addAll(unit.words()));
             }
@@ -104,7 +108,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return IntStream.range(0, units.size()).filter(i -> units.get(i).overlaps(first, last));
     }
 
-    /** Whether all units on these lines are {@link Unit#structural}. */
+    /** Whether all units on these lines are {@link Unit#structural}, and so have no code of their own. */
     public boolean structural(int first, int last) {
         return on(first, last).allMatch(i -> units.get(i).structural());
     }
@@ -115,6 +119,7 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         while (start >= 0 && !units.get(start).is(Unit.Kind.SIGNATURE)) {
             start--;
         }
+        // start is -1 if no signature precedes the unit. If end < index, the function closed before the unit.
         for (int end = start; start >= 0 && end < units.size(); end++) {
             if (closesFunction(units.get(end))) {
                 return end < index ? List.of() : units.subList(start, end + 1);
@@ -123,13 +128,16 @@ public record SourceFile(String path, List<Token> tokens, List<Unit> units, List
         return List.of();
     }
 
-    /** The bodies of the static functions that the other version of the file does not mention, by name. */
+    /**
+     * Finds the static functions whose names do not occur in {@code other}, another version of this file. Maps each
+     * name to the words of the function's body.
+     */
     public Map<String, List<String>> functionsMissingFrom(SourceFile other) {
-        Set<String> known = new HashSet<>(other.words());
+        Set<String> wordsOfOther = new HashSet<>(other.words());
         Map<String, List<String>> bodies = new HashMap<>();
         for (int i = 0; i < units.size(); i++) {
             Unit unit = units.get(i);
-            if (unit.is(Unit.Kind.SIGNATURE) && unit.words().contains("static") && !known.contains(unit.name())) {
+            if (unit.is(Unit.Kind.SIGNATURE) && unit.words().contains("static") && !wordsOfOther.contains(unit.name())) {
                 bodies.put(
                         unit.name(),
                         function(i).stream()

@@ -15,9 +15,9 @@ import java.util.Set;
  * completes a unit:
  *
  * <ul>
- *   <li>An opening brace that starts code ends what precedes it, which outside a function is a signature.
- *   <li>Inside a function, a semicolon ends a statement, a colon a label, and a closing parenthesis the head of a
- *       branch or loop.
+ *   <li>The opening brace of a block of code ends the pending tokens. Outside a function, they are a signature.
+ *   <li>Inside a function, a semicolon ends a statement, and a colon ends a label. A closing parenthesis ends the head
+ *       of a branch or loop.
  *   <li>Outside a function, a semicolon ends a declaration or a definition.
  * </ul>
  *
@@ -60,7 +60,7 @@ final class UnitParser {
             }
             line.add(token);
             if (token.text().equals(Token.END)) {
-                parser.units.add(token.directive() ? directive(line) : parser.assembly(line));
+                parser.units.add(token.directive() ? directive(line) : parser.assemblyLine(line));
                 line.clear();
             }
         }
@@ -71,32 +71,37 @@ final class UnitParser {
     /** Classifies a preprocessor line, whose first token is {@code #}. */
     private static Unit directive(List<Token> line) {
         String word = line.get(1).text();
-        return word.equals("define")
-                ? Unit.of(Kind.DEFINITION, line.get(2).text(), 0, line)
-                : Unit.of(word.matches("if.*|el.*|endif") ? Kind.CONDITIONAL : Kind.DECLARATION, "", 0, line);
+        if (word.equals("define")) {
+            return Unit.of(Kind.DEFINITION, line.get(2).text(), /* depth= */ 0, line);
+        }
+        boolean isConditional = word.matches("if.*|el.*|endif");
+        return Unit.of(isConditional ? Kind.CONDITIONAL : Kind.DECLARATION, /* name= */ "", /* depth= */ 0, line);
     }
 
     /** Classifies a line of assembly. Each line of an assembler macro counts as a definition of that macro. */
-    private Unit assembly(List<Token> line) {
+    private Unit assemblyLine(List<Token> line) {
         // The dot of an assembler directive is a token of its own.
         String start = line.get(0).text() + line.get(1).text();
         if (start.equals(".macro")) {
             macro = line.get(2).text();
         }
-        String name =
-                start.matches("\\.(equ|set)") && macro.isEmpty() ? line.get(2).text() : macro;
+        boolean definesConstant = start.matches("\\.(equ|set)") && macro.isEmpty();
+        // The constant or macro that this line defines; empty if it defines nothing.
+        String name = definesConstant ? line.get(2).text() : macro;
         if (start.equals(".endm")) {
             macro = "";
         }
         if (!name.isEmpty()) {
-            return Unit.of(Kind.DEFINITION, name, 0, line);
+            return Unit.of(Kind.DEFINITION, name, /* depth= */ 0, line);
         }
+        // The last token is the end-of-line marker, so a label's colon is the token before it.
         if (line.get(line.size() - 2).text().equals(":")) {
-            return Unit.of(Kind.LABEL, "", 1, line);
+            return Unit.of(Kind.LABEL, /* name= */ "", /* depth= */ 1, line);
         }
-        // Directives and symbol macros declare, except that .inst is an instruction and .L starts a local label.
+        // Assembler directives and the SYM_ and EXPORT_ macros are declarations. There are two exceptions: .inst is an
+        // instruction, and .L starts a local label.
         boolean declares = start.matches("(\\.(?!inst|L)|SYM_|EXPORT_).*");
-        return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, "", 1, line);
+        return Unit.of(declares ? Kind.DECLARATION : Kind.STATEMENT, /* name= */ "", /* depth= */ 1, line);
     }
 
     /** Takes one token of C. {@code next} is the text of the token after it. */
@@ -107,8 +112,8 @@ final class UnitParser {
         } else if (text.equals("{") && openBrackets == 0 && opensBlock()) {
             endUnit(depth == 0 ? Kind.SIGNATURE : Kind.STATEMENT, depth == 0 ? functionName() : "");
             // The head of a branch or loop has raised the depth already.
-            boolean controlled = !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
-            depth += controlled ? 0 : 1;
+            boolean followsControlHead = !units.isEmpty() && units.get(units.size() - 1).is(Kind.CONTROL);
+            depth += followsControlHead ? 0 : 1;
             openBlocks.push(depth);
             units.add(Unit.of(Kind.OPEN, "", depth, List.of(token)));
         } else {
@@ -133,7 +138,8 @@ final class UnitParser {
 
     private void closeBlock(Token brace) {
         endUnit(Kind.STATEMENT, "");
-        // The arms of an #ifdef may each open a block, so the first column decides where a function ends.
+        // Counting braces is unreliable, because both arms of an #ifdef may open the same block. So a closing brace in
+        // the first column of a line always ends the function.
         units.add(Unit.of(Kind.CLOSE, "", brace.firstColumn() ? 1 : openBlocks.element(), List.of(brace)));
         openBlocks.pop();
         if (brace.firstColumn()) {
@@ -179,7 +185,8 @@ final class UnitParser {
     }
 
     /**
-     * Outside a function, ends the pending unit as an enum, a DEFINE_ macro, a mere declaration, or a variable or type.
+     * Outside a function, classifies and ends the pending unit. It is an enum, a variable made by a macro such as
+     * {@code DEFINE_MUTEX(name)}, a declaration without a definition, or the definition of a variable or type.
      */
     private void endOutsideFunction() {
         List<String> words = pendingWords();
@@ -230,7 +237,10 @@ final class UnitParser {
         pending.clear();
     }
 
-    /** The first name before a parenthesis that is not an annotation or inside one. */
+    /**
+     * Finds the function's name in the pending signature: the first name that is followed by a parenthesis. Annotations
+     * such as {@code __printf(1, 2)}, and names inside them, are skipped.
+     */
     private String functionName() {
         List<String> words = pendingWords();
         for (int i = 0; i + 1 < words.size(); i++) {
@@ -247,6 +257,7 @@ final class UnitParser {
         return pending.stream().map(Token::text).toList();
     }
 
+    /** Makes a unit of the pending tokens, if any. {@code name} is what the unit defines, or empty. */
     private void endUnit(Kind kind, String name) {
         if (!pending.isEmpty()) {
             units.add(Unit.of(kind, name, depth, pending));
