@@ -125,7 +125,7 @@ final class HuntCommand extends Command {
     private RunResult hunt(List<SeededBug> bugs, Progress reporter) {
         Bless blesser = bless ? new Bless(Counterexamples.directory(), bugs) : null;
         List<HuntReport.Row> rows = new ArrayList<>();
-        throughput.at("all bugs", /* steps= */ 0);
+        throughput.at("all bugs", /* total= */ 0);
         for (SeededBug bug : bugs) {
             String label = (rows.size() + 1) + " of " + bugs.size() + ", " + bug.id();
             HuntReport.Row row = huntBug(bug, label, blesser, reporter);

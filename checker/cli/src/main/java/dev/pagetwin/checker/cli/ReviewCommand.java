@@ -189,6 +189,7 @@ final class ReviewCommand extends Command {
             writeCounterexample(answer);
             show(concern.question(), answer, reporter);
         });
+        // A note on the answers that were obtained with a fixed series, and not with the series as posted.
         showUnlessInterrupted(ReviewReport.rest(review, "PASS"), reporter);
         List<List<Answer>> proposals = new ArrayList<>();
         for (Design design : review.proposals()) {

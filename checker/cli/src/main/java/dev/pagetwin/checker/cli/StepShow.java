@@ -176,7 +176,7 @@ public final class StepShow {
      */
     private void showFailure(CexFile file, @Nullable Design design, String replayCommand) {
         Counterexample cex = file.counterexample();
-        // Reject the file if it is invalid, or too large for the ITF export.
+        // With --itf, reject a run that is too large to export. The second argument is the problem, or null.
         CexFiles.check(file, itf == null ? null : ReplayCost.tooLargeToExport(cex));
         // Without the design, only the specification is replayed, and the failure is taken from the file.
         RecordedRun recording = design == null ? Failures.recorded(cex) : RecordedRun.of(cex, design);

@@ -31,8 +31,8 @@ public final class ClassPath {
 
     /**
      * Reads a class path as {@code java} does: {@code dir/*} is the jars in a directory, an empty entry is the working
-     * directory, and missing entries are ignored. If all entries are missing they are kept, so that the error at
-     * loading can name the first.
+     * directory, and missing entries are ignored. If all entries are missing, they are returned anyway, so that the
+     * later error message can name the first entry.
      *
      * @throws BadInput if a directory cannot be listed, or if all entries are wildcards that match no jar
      */
@@ -53,7 +53,7 @@ public final class ClassPath {
         return existing.isEmpty() ? entries : existing;
     }
 
-    /** The entries of a class path, whether they exist or not, with the directory of each wildcard in its place. */
+    /** The entries of a class path, whether they exist or not. A wildcard such as {@code lib/*} gives its directory. */
     public static List<Path> places(String text) {
         return Stream.of(text.split(File.pathSeparator, -1))
                 .map(entry -> Path.of(entry.replaceFirst("\\*$", "")).toAbsolutePath())
@@ -73,7 +73,10 @@ public final class ClassPath {
         }
     }
 
-    /** The existing entries of a loader's class path, after those of its parents. */
+    /**
+     * The existing class path entries of a loader's parents, and then of the loader itself. A null loader gives the
+     * JVM's class path.
+     */
     static List<Path> of(@Nullable ClassLoader loader) {
         if (loader == null) {
             return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -95,7 +98,8 @@ public final class ClassPath {
 
     /**
      * Packs a class path into one zip archive. The entry at position n becomes {@code n.jar}, or the directory
-     * {@code n/}. Only class files are taken from a directory, since it may be the user's home.
+     * {@code n/}. Only class files are taken from a directory, since the directory may be the user's home, with many
+     * other files.
      *
      * @throws BadInput if an entry cannot be read
      */
@@ -119,6 +123,7 @@ public final class ClassPath {
     private static void packClasses(Path root, String prefix, ZipOutputStream archive) throws IOException {
         for (Path file : ClassFiles.filesIn(root, ".class")) {
             String name = root.relativize(file).toString().replace(File.separatorChar, '/');
+            // The workers already have the shared classes, which are pagetwin's own.
             if (!DesignLoader.isShared(name.replace('/', '.'))) {
                 archive.putNextEntry(new ZipEntry(prefix + name));
                 Files.copy(file, archive);
@@ -142,7 +147,8 @@ public final class ClassPath {
                 }
                 Files.createDirectories(Objects.requireNonNullElse(file.getParent(), root));
                 Files.copy(archive, file);
-                entries.add(root.resolve(root.relativize(file).getName(0)));
+                Path jarOrDirectory = root.relativize(file).getName(0);
+                entries.add(root.resolve(jarOrDirectory));
             }
         }
         try (Stream<Path> files = Files.walk(root)) {

@@ -27,9 +27,9 @@ import javax.tools.ToolProvider;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Compiles a design's source file with javac, in this process. javac also compiles the other sources that the file
- * refers to, which {@link SourceTree} finds for it. This is the only class that needs a JDK, and not just a Java
- * runtime.
+ * Compiles the source file of a design (the user's implementation under test) with javac, in this process. javac also
+ * compiles the other sources that the file refers to, which {@link SourceTree} finds for it. This is the only class
+ * that needs a JDK, and not just a Java runtime.
  */
 final class DesignCompiler {
     /**
@@ -52,8 +52,9 @@ final class DesignCompiler {
         JavaCompiler javac = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
         StringWriter messages = new StringWriter();
         try (StandardJavaFileManager files = javac.getStandardFileManager(
-                problem -> messages.append(problem + System.lineSeparator()), null, StandardCharsets.UTF_8)) {
-            // The user's version of a library comes before the one in pagetwin's jar, as it does when the design runs.
+                problem -> messages.append(problem + System.lineSeparator()), /* locale= */ null, StandardCharsets.UTF_8)) {
+            // If both the user and pagetwin's jar have a library, the user's version wins, as it does when the design
+            // runs.
             List<Path> classpath = new ArrayList<>(libraries);
             classpath.addAll(ClassPath.of(DesignCompiler.class.getClassLoader()));
             files.setLocationFromPaths(StandardLocation.CLASS_PATH, classpath);
@@ -61,15 +62,19 @@ final class DesignCompiler {
             files.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
             Iterable<? extends JavaFileObject> design = files.getJavaFileObjects(file);
 
-            String packageName =
-                    packageOf((JavacTask) javac.getTask(new StringWriter(), files, null, OPTIONS, null, design));
+            JavacTask parseTask = (JavacTask) javac.getTask(
+                    new StringWriter(), files, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design);
+            String packageName = packageOf(parseTask);
             String className = qualified(packageName, DesignSource.simpleNameOf(file));
             if (DesignLoader.isShared(className)) {
                 throw new BadInput(file + ": found the package " + packageName
                         + ", whose classes come from pagetwin's jar; give the design a package of its own");
             }
             SourceTree tree = new SourceTree(files, directory, packageName, searched);
-            if (!javac.getTask(messages, tree, null, OPTIONS, null, design).call()) {
+            boolean succeeded = javac.getTask(
+                            messages, tree, /* diagnosticListener= */ null, OPTIONS, /* classes= */ null, design)
+                    .call();
+            if (!succeeded) {
                 throw new JavacError(messages.toString());
             }
             if (!Files.exists(classes.resolve(className.replace('.', '/') + ".class"))) {
@@ -80,7 +85,7 @@ final class DesignCompiler {
         } catch (IOException e) {
             throw new BadInput(file + ": cannot be compiled, " + Output.reason(e));
         } catch (IllegalStateException e) {
-            // javac wraps whatever ends it.
+            // javac wraps any error that aborts it in an IllegalStateException.
             if (e.getCause() instanceof StackOverflowError) {
                 throw new BadInput(file + ": cannot be compiled, javac ran out of stack; split the longest expression");
             }
@@ -104,8 +109,9 @@ final class DesignCompiler {
     }
 
     /**
-     * Gives javac the other sources. Those of the design's package lie beside its file. If the directories above are
-     * named after that package, as is usual, the other packages lie below the same root.
+     * Gives javac the other sources. The sources of the design's own package lie beside the design's file. Other
+     * packages are found only if the directories are named after the package, as is usual. They are then looked up
+     * below the root of that source tree.
      */
     private static final class SourceTree extends ForwardingJavaFileManager<StandardJavaFileManager> {
         private final Path directory;
@@ -140,6 +146,7 @@ final class DesignCompiler {
             if (packageName.equals(designPackage)) {
                 return directory;
             }
+            // The shared packages always come from pagetwin's jar, and never from the user's sources.
             boolean isInTree = !DesignLoader.isShared(packageName + ".");
             return root != null && isInTree ? root.resolve(packageName.replace('.', '/')) : null;
         }
@@ -152,16 +159,16 @@ final class DesignCompiler {
             if (location != StandardLocation.SOURCE_PATH) {
                 return super.list(location, packageName, kinds, recurse);
             }
-            Path ofPackage = directoryOf(packageName);
-            if (ofPackage == null) {
+            Path packageDirectory = directoryOf(packageName);
+            if (packageDirectory == null) {
                 return List.of();
             }
-            searched.accept(ofPackage);
-            if (!Files.isDirectory(ofPackage)) {
+            searched.accept(packageDirectory);
+            if (!Files.isDirectory(packageDirectory)) {
                 return List.of();
             }
             List<JavaFileObject> sources = new ArrayList<>();
-            try (Stream<Path> entries = Files.list(ofPackage)) {
+            try (Stream<Path> entries = Files.list(packageDirectory)) {
                 for (Path file : entries.filter(DesignSource::isSourceOfClass).toList()) {
                     JavaFileObject source =
                             fileManager.getJavaFileObjects(file).iterator().next();

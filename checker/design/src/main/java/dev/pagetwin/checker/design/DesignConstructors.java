@@ -42,14 +42,14 @@ final class DesignConstructors {
     /**
      * Writes the arguments that a test passes as text, such as {@code (8,true)}. Empty if there are none.
      *
-     * @throws DesignException if an argument has no such text
+     * @throws DesignException if an argument cannot be written as text
      */
     static String format(Class<?> design, List<?> values) throws DesignException {
         StringJoiner list = new StringJoiner(",", "(", ")").setEmptyValue("");
         for (Object value : values) {
             String text = value instanceof Enum<?> constant ? constant.name() : String.valueOf(value);
-            boolean simple = value instanceof Enum || value != null && PARSERS.containsKey(value.getClass());
-            if (!simple || !text.matches(DesignParameters.VALUE)) {
+            boolean hasSupportedType = value instanceof Enum || (value != null && PARSERS.containsKey(value.getClass()));
+            if (!hasSupportedType || !text.matches(DesignParameters.VALUE)) {
                 throw new DesignException("design " + design.getName() + ": found the parameter '" + text
                         + "', expected a boolean, a number, an enum constant, or a string of letters, digits and _.+-");
             }
@@ -58,7 +58,7 @@ final class DesignConstructors {
         return list.toString();
     }
 
-    /** Finds the one public constructor that takes the parameters in the design's name. */
+    /** Finds the public constructor for the parameters in a name such as {@code Pool(8,true)}. Exactly one must fit. */
     static Call bind(Class<?> design, String name) throws DesignException {
         List<String> values = split(name);
         List<Call> calls = new ArrayList<>();
@@ -124,6 +124,7 @@ final class DesignConstructors {
         if (type.isEnum()) {
             return constants(type).get(text);
         }
+        // The wrapper class of a primitive type, such as Integer for int. Any other type stays as it is.
         Class<?> boxed = MethodType.methodType(type).wrap().returnType();
         Function<String, @Nullable Object> parser = PARSERS.get(boxed);
         try {

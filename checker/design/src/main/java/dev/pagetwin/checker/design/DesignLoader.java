@@ -19,13 +19,15 @@ import java.util.function.Consumer;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The class loader of a user's design and of everything that the design uses. It sorts classes into four groups:
+ * The class loader of a user's design (the implementation under test) and of everything that the design uses. It sorts
+ * classes into four groups:
  *
  * <ul>
- *   <li>Shared classes, those of the JDK and of pagetwin, come from the parent loader.
+ *   <li>Shared classes, which belong to the JDK or to pagetwin, come from the parent loader.
  *   <li>Tools, which are logging frameworks and test libraries, are loaded unchanged.
- *   <li>The design's {@linkplain #isOwn own} classes are defined anew by this loader, with assertions on. They get
- *       probes for line coverage, and the guards of {@link GuardWriter}. Reports name only their lines.
+ *   <li>The design's {@linkplain #isOwn own} classes are defined anew by this loader, with assertions on. Two kinds of
+ *       code are inserted into them. Probes record line coverage. Guards ({@link GuardWriter}) stop endless loops and
+ *       calls such as {@code System.exit}. Reports name source lines only of these classes.
  *   <li>All other classes are libraries. A second loader defines them anew, with assertions and guards but without
  *       probes.
  * </ul>
@@ -48,14 +50,15 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             "com.intellij.rt.");
 
     static {
-        // This loader and that of the libraries call each other, so neither may lock itself as a whole.
+        // This loader and the LibraryLoader call each other. They lock per class name, since a lock per loader could
+        // deadlock.
         registerAsParallelCapable();
     }
 
-    /** The classes defined so far, with those of libraries. */
+    /** The classes defined so far, including the classes of libraries. */
     final Set<Class<?>> loaded = ConcurrentHashMap.newKeySet();
 
-    /** The lines of the design's own classes that may take an identity hash code. */
+    /** The lines of the design's own classes that may use an identity hash code, which differs from run to run. */
     final Set<String> identityHashes = new ConcurrentSkipListSet<>();
 
     /** Captures up to two leading parts of a class's package, such as {@code com.arm.} of {@code com.arm.mte.Pool}. */
@@ -124,13 +127,15 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /**
-     * Whether a class is the user's own, and not a library's. That is a guess: the class lies in a directory and not in
-     * a jar, or its package begins like the design's, or it refers to pagetwin. A package cannot be split between two
-     * loaders, so the first class that is asked about decides for its whole package.
+     * Whether a class is the user's own, and not a library's. This is a guess. A class counts as the user's own if it
+     * lies in a directory and not in a jar, if its package begins like the design's package, or if it refers to
+     * pagetwin. A package cannot be split between two loaders, so the first class that is asked about decides for its
+     * whole package.
      */
     private boolean isOwn(String name, URL file) {
+        String packageWithDot = name.substring(0, name.lastIndexOf('.') + 1);
         return ownByPackage.computeIfAbsent(
-                name.substring(0, name.lastIndexOf('.') + 1),
+                packageWithDot,
                 packageName -> isInDirectory(file) || beginsLikeDesign(packageName) || refersToPagetwin(file));
     }
 
@@ -154,7 +159,8 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     URL classFile(String name) {
         String path = name.replace('.', '/') + ".class";
         URL inherited = parent.getResource(path);
-        if (inherited != null && inherited.getProtocol().equals("jrt")) {
+        boolean isInJdk = inherited != null && inherited.getProtocol().equals("jrt");
+        if (isInJdk) {
             return null;
         }
         URL given = findResource(path);
@@ -225,8 +231,8 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
     }
 
     /**
-     * Defines the classes of libraries. They have a loader of their own so that its name tells their stack frames and
-     * objects from the user's.
+     * Defines the classes of libraries. They have a loader of their own so that the loader's name shows whether a stack
+     * frame or an object belongs to a library or to the user.
      */
     private static final class LibraryLoader extends ClassLoader {
         static {
@@ -251,7 +257,7 @@ final class DesignLoader extends URLClassLoader implements LineCoverage.Loader {
             if (known != null) {
                 return known;
             }
-            byte[] code = guarded(name, read(file), this, line -> {});
+            byte[] code = guarded(name, read(file), this, /* identityHashes= */ line -> {});
             return defineClass(name, code, 0, code.length);
         }
     }

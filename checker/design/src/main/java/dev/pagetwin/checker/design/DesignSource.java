@@ -15,8 +15,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * A design that the user has given as a Java source file, after it was compiled. The classes lie in a temporary
- * directory, which is deleted by {@link #discard}, or else when the JVM ends.
+ * A design (an implementation under test) that the user has given as a Java source file, after it was compiled. The
+ * classes lie in a temporary directory, which is deleted by {@link #discard}, or else when the JVM ends.
  *
  * @param file the absolute path of the Java file
  * @param className the full name of the class that the file is named after
@@ -68,7 +68,7 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     /**
      * Checks for the problems that no edit of the file's contents could fix.
      *
-     * @throws BadInput if the file is missing, its name is not that of a class, or this Java has no compiler
+     * @throws BadInput if the file is missing, it is not named after a class, or this Java has no compiler
      */
     public static void requireCompilable(Path file) {
         if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
@@ -94,12 +94,12 @@ public record DesignSource(Path file, String className, Path classes, List<Path>
     public static DesignSource compile(Path file, List<Path> libraries, Consumer<Path> searched) {
         requireCompilable(file);
         Set<Path> directories = new LinkedHashSet<>();
-        Consumer<Path> recorded = searched.andThen(directories::add);
+        Consumer<Path> noteSearched = searched.andThen(directories::add);
         Path directory = Directories.parent(realPath(file));
-        recorded.accept(directory);
+        noteSearched.accept(directory);
         Path classes = temporaryDirectory();
         try {
-            String className = DesignCompiler.compile(file, directory, libraries, classes, recorded);
+            String className = DesignCompiler.compile(file, directory, libraries, classes, noteSearched);
             Path absolute = realPath(Directories.parent(file)).resolve(Directories.name(file));
             return new DesignSource(absolute, className, classes, List.copyOf(libraries), List.copyOf(directories));
         } catch (RuntimeException e) {

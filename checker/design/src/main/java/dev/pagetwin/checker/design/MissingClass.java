@@ -20,9 +20,9 @@ final class MissingClass {
     private MissingClass() {}
 
     /**
-     * Returns the most helpful reason, as the end of an error message. In this order, it looks for a damaged jar, an
-     * entry that points into the class's package, the class in another package, its uncompiled source, and a class with
-     * a similar name.
+     * Returns the most helpful reason, as the end of an error message. In this order, it looks for a damaged jar, a
+     * class path entry that points too deep, the class in another package, its uncompiled source, and a class with a
+     * similar name.
      */
     static String explain(String className, List<Path> classpath) {
         List<String> classes = new ArrayList<>();
@@ -49,11 +49,11 @@ final class MissingClass {
         if (source != null) {
             return "there is only the source " + source + "; give that file to --design";
         }
-        String near = Suggestion.of(
+        String similarName = Suggestion.of(
                 simpleName(className),
                 classes.stream().map(MissingClass::simpleName).toList());
         for (String name : classes) {
-            if (simpleName(name).equals(near)) {
+            if (simpleName(name).equals(similarName)) {
                 return problem + "; did you mean " + quoted(name) + "?";
             }
         }

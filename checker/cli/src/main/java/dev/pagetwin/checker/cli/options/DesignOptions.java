@@ -225,7 +225,7 @@ public final class DesignOptions {
      */
     public void rehearse(List<Path> files) {
         if (names.size() == 1 && !isBuiltIn(name())) {
-            Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), null), files);
+            Rehearsal.of(() -> UserDesign.uninspected(className(), runtimeClasspath(), /* testLoader= */ null), files);
         }
     }
 

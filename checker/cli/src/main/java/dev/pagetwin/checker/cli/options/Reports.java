@@ -124,11 +124,13 @@ public final class Reports {
             @Nullable Integer threads,
             @Nullable Path out,
             Function<RunContext, RunResult> work) {
+        // Let Ctrl-C set the stop flag instead of ending the JVM.
         command.pollsStop();
         checkWritable(out);
         String name = command.name();
         Baseline knownFailures = baseline == null ? Baseline.NONE : command.readBaseline(baseline);
-        if (bisect && knownFailures.recording()) {
+        boolean isNewBaseline = knownFailures.recording();
+        if (bisect && isNewBaseline) {
             throw new BadInput("--baseline " + baseline + ": no such file; record it before --bisect");
         }
         RunContext context;
@@ -145,8 +147,9 @@ public final class Reports {
                     progress,
                     command.stop(),
                     knownFailures,
+                    // Collects the errors of files that cannot be written.
                     command.root().unwritten()::add);
-            result = knownFailures.apply(withBugsOfImplementation(work, context));
+            result = knownFailures.apply(runCatchingReferenceBugs(work, context));
             // Once a verdict has been printed, Ctrl-C does not take it back.
             cutShort = context.stop().requested() && !progress.printed;
         } catch (BadInput | Unsupported e) {
@@ -166,14 +169,15 @@ public final class Reports {
         }
         print(command, report);
         int code = report.result().verdict().exitCode();
-        // git bisect takes any ordinary nonzero code for a bad commit, so tell it to skip one without a verdict.
-        boolean untested =
-                code == ExitCode.INCONCLUSIVE || !command.root().unwritten().isEmpty();
+        // git bisect treats any ordinary nonzero code as a bad commit. So if there is no verdict, or a file could not
+        // be written, tell git to skip the commit.
+        boolean hasWriteErrors = !command.root().unwritten().isEmpty();
+        boolean untested = code == ExitCode.INCONCLUSIVE || hasWriteErrors;
         return bisect && untested ? ExitCode.BISECT_SKIP : code;
     }
 
     /** Runs the work. If it stops at a bug in the reference implementation, that bug becomes the run's result. */
-    private static RunResult withBugsOfImplementation(Function<RunContext, RunResult> work, RunContext context) {
+    private static RunResult runCatchingReferenceBugs(Function<RunContext, RunResult> work, RunContext context) {
         return ImplementationBugs.reportedBy(() -> work.apply(context), Failures.writer(context), context);
     }
 
@@ -212,10 +216,11 @@ public final class Reports {
         }
     }
 
-    /** Writes this run's failures to the file of {@code --baseline}, if that did not exist before. */
+    /** Writes this run's failures to the file of {@code --baseline}, if that file did not exist before. */
     private void recordBaseline(Command command, RunResult result, RunContext context) {
         Path file = baseline;
-        if (file != null && context.baseline().recording() && context.tryWrite(() -> Baseline.write(file, result))) {
+        boolean isNewBaseline = context.baseline().recording();
+        if (file != null && isNewBaseline && context.tryWrite(() -> Baseline.write(file, result))) {
             command.err().println(file + ": new baseline written; every failure of this run counts as known");
         }
     }

@@ -25,7 +25,8 @@ import java.util.List;
 
 /**
  * The run that the user has put together in the browser. The server keeps no state, so each request has all steps in
- * its URL, and they are replayed here from boot, on the specification and the design side by side.
+ * its URL, and this class replays the steps from boot. They run side by side on the specification and on the design,
+ * which is the implementation under test.
  *
  * <p>A step is one operation of the specification. A move ({@link Moves.Move}) is a sequence of steps, such as a whole
  * system call. {@link #replay}, {@link #choose} and {@link #take} extend this run. The methods that return a
@@ -45,10 +46,10 @@ final class ChosenRun {
     }
 
     /**
-     * Takes one step from a URL. The step need not be possible: as in a counterexample, it may be one that both the
-     * specification and the design must reject.
+     * Takes one step from a URL. The step need not be possible in the current state. Like a counterexample, a URL may
+     * hold a step that the specification rejects, to test that the design rejects it too.
      *
-     * @throws BadInput if the text is no step with all its arguments
+     * @throws BadInput if the text is not a step, or lacks an argument
      */
     void replay(String text) {
         Op op = parseStep(text);
@@ -60,7 +61,8 @@ final class ChosenRun {
 
     /**
      * Takes what the user has typed or clicked: {@code finish}, a move, or a step in the syntax of a step file. If a
-     * move and a step have the same name, a step number in front selects the step.
+     * move and a step have the same name, the name alone selects the move. The user selects the step by putting its
+     * number in front, as in {@code 5 fork}.
      *
      * @param page the selected page of memory, such as {@code A v0}, which supplies an omitted process and address; may
      *     be empty
@@ -89,13 +91,16 @@ final class ChosenRun {
         List<String> arguments = Ops.kindOf(parseStep(step)).args().stream()
                 .map(OpKind.Arg::name)
                 .toList();
+        // If the user has omitted the process or the address, take it from the selected page.
         Op op = parseStep(near.complete(step, arguments, "mm", "va"));
+        // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(run.machine());
         if (reason != null) {
             String advice = StepRefusals.advice(op, run.machine());
             throw new BadInput(OpText.of(op) + " is not possible: " + reason.description()
                     + (advice == null ? "" : "; " + advice));
         }
+        // A raced step is a step during which a concurrent access to a PTE happens.
         if (op instanceof Raced raced && !raced.race().isPossible(run.machine())) {
             throw errorAtNextStep("this race cannot happen; it needs a PTE of a running process");
         }
@@ -176,7 +181,7 @@ final class ChosenRun {
         try {
             move.makeIn(copy.run);
         } catch (BadInput stuck) {
-            // The move cannot be completed, since the design made another choice than the specification would have.
+            // The move cannot be completed, since the design chose differently from the specification.
             // Keep its steps so far, as they may still show a failure.
         }
         return copy;

@@ -17,22 +17,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The search behind the button "Search from here", and its result. It looks for the shortest failing continuation of
- * the user's run, by breadth-first search over the {@link Moves} near the selected page of memory:
+ * the user's run, by breadth-first search over the {@link Moves} near the selected page of memory. A move is a sequence
+ * of steps of the specification, such as a whole system call. The stages are:
  * <ol>
  *   <li>Try every single move, and then every sequence of two.
- *   <li>Try races: suspend a move between two of its steps, and make another move there. These cost about as much as
- *       the sequences of two.
+ *   <li>Try races: suspend a move between two of its steps, and make another move there. This stage costs about as much
+ *       as the sequences of two.
  *   <li>Go on with sequences of three and more, until the budget is spent.
  * </ol>
  *
- * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#ended}), which exposes hidden damage. A run is
- * extended only if it reaches a new state of the specification.
+ * <p>Each run is also tried with the cleanup appended ({@link ChosenRun#ended}), which reads every page back and so
+ * exposes hidden damage. A run is extended only if it reaches a new state of the specification.
  *
  * @param failed the run up to the failure, or null if there was none
  * @param message what was found, or how far the search has looked
  */
 record NearestFailure(@Nullable ChosenRun failed, String message) {
-    /** The budget: the number of runs times the size of the machine, counted in PTEs, page frames and swap slots. */
+    /**
+     * The budget of a search. Each run that is tried costs the size of the machine: its number of PTEs, page frames and
+     * swap slots (its entries).
+     */
     static final long MOST_ENTRIES = 100_000;
 
     /**
@@ -49,7 +53,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
         ChosenRun failed = search.from(run);
         if (failed == null) {
             return new NearestFailure(
-                    null,
+                    /* failed= */ null,
                     search.howFar() + ", with the " + moves.noun() + "s at "
                             + near.addresses().stream().map(Va::symbol).collect(Collectors.joining(", "))
                             + ". Of the runs that leave the specification in one state, only the first went on.");
@@ -87,7 +91,10 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             this.stop = stop;
         }
 
-        /** Returns the shortest failing run of the first stage that has one, or null if none is found. */
+        /**
+         * Searches stage by stage until a stage finds failures, and returns the shortest. Returns null without a
+         * failure.
+         */
         @Nullable
         ChosenRun from(ChosenRun start) {
             // Start both from the user's run, and from that run with its unfinished calls completed.
@@ -95,6 +102,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
             visit(start, level);
             ChosenRun settled = start.withCallsFinished();
             visit(settled, level);
+            // Runs that stop in the middle of a move. One more move from there makes a race.
             List<ChosenRun> suspendedRuns = new ArrayList<>(prefixesBetween(start, settled));
             for (int depth = 1; !level.isEmpty() && !isOver(); depth++) {
                 List<ChosenRun> next = new ArrayList<>();
@@ -108,6 +116,7 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                 reportSearched("within " + Phrases.count(depth, moves.noun())
                         + (depth > RACE_DEPTH ? ", nor in a race of two" : ""));
                 if (depth == RACE_DEPTH) {
+                    // A race is not extended further, so the runs that it reaches go into a list that is dropped.
                     suspendedRuns.forEach(suspended -> expand(suspended, new ArrayList<>()));
                     reportSearched("within " + Phrases.count(depth, moves.noun()) + ", nor in a race of two");
                 }
@@ -124,7 +133,8 @@ record NearestFailure(@Nullable ChosenRun failed, String message) {
                 return List.of();
             }
             int firstNew = level.size();
-            // Many moves take the same steps. An impossible move has none, so the empty list counts as tried.
+            // Many moves take the same steps, so each list of steps is tried only once. An impossible move has an empty
+            // list of steps. The set starts with the empty list, so that impossible moves are skipped.
             Set<List<Op>> tried = new HashSet<>(Set.of(List.of()));
             // A failure does not end this loop, since a later move may fail in fewer steps.
             for (Moves.Move move : moves.searched(near.in(before.machine()))) {

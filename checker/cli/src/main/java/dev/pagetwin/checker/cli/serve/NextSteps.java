@@ -19,17 +19,23 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The steps and {@link Moves} that a state offers, grouped by who acts, and the reason for each one that it does not.
+ * The menu of what the user can do next in the browser. It offers steps (single operations of the specification) and
+ * {@link Moves} (sequences of steps, such as whole system calls). The offers are grouped by their actor, such as a
+ * process or reclaim. For each step or move that is not possible now, this class keeps a refusal: a sentence with the
+ * reason.
  */
 final class NextSteps {
     /** The most offers with the same name in one group. The user can still type the others. */
-    private static final int MOST_FORMS = 8;
+    private static final int MAX_OFFERS_PER_NAME = 8;
 
     private static final String RECLAIM = "Reclaim";
     private static final String SWAP = "swapoff and the swap cache";
     private static final String MIGRATION = "Migration and split";
 
-    /** Who takes a step, by its name or its kernel path. For all others that is the process in its first argument. */
+    /**
+     * For each actor that is not a process, the names of its steps, or of whole kernel paths such as "reclaim". Any
+     * other step is taken by the process in its first argument.
+     */
     private static final Map<String, Set<String>> ACTORS = Map.of(
             RECLAIM,
             Set.of("reclaim", "pageout", "lazy-free.discard", "batch.discard", "age.reference"),
@@ -57,7 +63,8 @@ final class NextSteps {
      *
      * @param line what the user would type
      * @param function the kernel function of a step; empty for a call, and for an access by hardware
-     * @param usual whether this is the first of its name. The page shows the others once the user types
+     * @param usual whether this is the first offer with its name. The web page hides the other offers until the user
+     *     types
      */
     record Offer(String name, String line, String function, String effect, boolean usual) {}
 
@@ -75,16 +82,19 @@ final class NextSteps {
         NextSteps next = new NextSteps();
         Machine machine = near.machine();
         List<MmId> processes = new ArrayList<>(machine.mms().keys());
+        // The process of the selected page comes first, since false sorts before true.
         processes.sort(Comparator.comparing(mm -> !mm.equals(near.mm())));
+        // Create these groups now, so that they come first in the menu.
         Stream.of(RECLAIM, SWAP, MIGRATION).forEach(next::group);
         for (MmId mm : processes) {
             next.group(process(mm));
             next.addMoves(moves.offered(mm, near), mm, machine);
         }
         for (Op op : near.steps()) {
-            // A move may have the name of a step. The step then needs its number.
+            // A move and a step may have the same name. The line for the step then starts with the step number.
             boolean isAmbiguous = next.moveNames.contains(Ops.kindOf(op).name());
-            next.addStep(op, (isAmbiguous ? run.ops().size() + 1 + " " : "") + OpText.of(op), machine);
+            String numberPrefix = isAmbiguous ? run.ops().size() + 1 + " " : "";
+            next.addStep(op, numberPrefix + OpText.of(op), machine);
         }
         return next;
     }
@@ -98,7 +108,7 @@ final class NextSteps {
                         .map(op -> Ops.kindOf(op).name())
                         .distinct()
                         .toList();
-                add(group(process(mm)).calls(), name, move.line(), "", "the whole call: " + Phrases.first(4, steps));
+                add(group(process(mm)).calls(), name, move.line(), /* function= */ "", "the whole call: " + Phrases.first(4, steps));
             } catch (BadInput refused) {
                 refusals.addAll(refused.lines());
             }
@@ -106,6 +116,7 @@ final class NextSteps {
     }
 
     private void addStep(Op op, String line, Machine machine) {
+        // The guard is the step's precondition. It returns null if the step is possible.
         Rejection reason = op.guard(machine);
         if (reason == null) {
             add(
@@ -120,10 +131,10 @@ final class NextSteps {
     }
 
     private static void add(List<Offer> offers, String name, String line, String function, String effect) {
-        long earlier =
+        long earlierOffers =
                 offers.stream().filter(offer -> offer.name().equals(name)).count();
-        if (earlier < MOST_FORMS) {
-            offers.add(new Offer(name, line, function, effect, earlier == 0));
+        if (earlierOffers < MAX_OFFERS_PER_NAME) {
+            offers.add(new Offer(name, line, function, effect, /* usual= */ earlierOffers == 0));
         }
     }
 
@@ -155,7 +166,7 @@ final class NextSteps {
                 .toList();
     }
 
-    /** Whether the page takes anything but steps. */
+    /** Whether the user can enter moves, and not only single steps. */
     boolean hasMoves() {
         return !moveNames.isEmpty();
     }

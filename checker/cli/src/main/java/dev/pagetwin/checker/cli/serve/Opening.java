@@ -33,7 +33,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The command line fixes these, and requests can only choose other steps.
  *
  * @param design the implementation under test
- * @param bug the id of the design's seeded bug, or null
+ * @param bug the id of the design's seeded bug (a deliberate mistake), or null
  * @param compare how the design is compared with the specification
  * @param bounds the size of the machine
  * @param steps the steps that are shown at first
@@ -75,16 +75,17 @@ public record Opening(
      * @param selected the design that the user chose. If null, a counterexample uses its own design, and anything else
      *     the reference
      * @throws BadInput if the file is malformed, or does not suit the design
-     * @throws Unsupported if the run is too long for a page
+     * @throws Unsupported if the run is too long for the web page
      */
     public static Opening of(@Nullable Path file, @Nullable Design selected, Compare compare) {
         Design design = selected == null ? Designs.reference() : selected;
         if (file == null) {
-            return new Opening(design, null, compare, emptyMachine(design), List.of()).validated();
+            return new Opening(design, /* bug= */ null, compare, emptyMachine(design), List.of()).validated();
         }
         CexFiles.Input input = CexFiles.input(file);
         requireModelSteps(input);
-        if (StepFileRunner.accepts(input)) {
+        boolean isStepFile = StepFileRunner.accepts(input);
+        if (isStepFile) {
             LiveRun run =
                     TakenSteps.of(input.name(), input.bytes(), design, compare).run();
             return ofRun(new SizedRun(run.machine().bounds(), List.copyOf(run.ops())), design, compare);
@@ -94,7 +95,7 @@ public record Opening(
 
     /** Opens steps that the caller has chosen. Throws as {@link #of} does. */
     public static Opening ofRun(SizedRun run, Design design, Compare compare) {
-        return new Opening(design, null, compare, run.bounds(), run.ops())
+        return new Opening(design, /* bug= */ null, compare, run.bounds(), run.ops())
                 .validated()
                 .enlarged();
     }
@@ -117,9 +118,9 @@ public record Opening(
 
     /** The machine for a start without a file. It has tag storage or contpte blocks if the design can use them. */
     private static Bounds emptyMachine(Design design) {
-        Bounds plain = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
+        Bounds basic = EMPTY_MACHINE.withProfile(design.profile(Profile.DEFAULT));
         if (design.managesTagStorage()) {
-            return plain.withRegions(List.of(new Region(
+            return basic.withRegions(List.of(new Region(
                     /* memStart= */ 4,
                     /* memPages= */ 16,
                     /* tagStart= */ 0,
@@ -127,8 +128,9 @@ public record Opening(
                     /* blockPages= */ 1,
                     /* ratio= */ 4)));
         }
-        Bounds withContpte = plain.withCont(CONTPTE_BLOCK);
-        return design.skipReason(withContpte) == null ? withContpte : plain;
+        Bounds withContpte = basic.withCont(CONTPTE_BLOCK);
+        boolean supportsContpte = design.skipReason(withContpte) == null;
+        return supportsContpte ? withContpte : basic;
     }
 
     private static Opening ofCounterexample(CexFiles.Input input, @Nullable Design selected, Compare compare) {
@@ -139,12 +141,13 @@ public record Opening(
                     cex.bounds().withProfile(selected.profile(cex.bounds().profile()));
             return new Opening(
                     selected,
-                    null,
+                    /* bug= */ null,
+                    // A deadlock or livelock shows only under the progress check, so that mode is kept.
                     cex.compare() == Compare.PROGRESS ? Compare.PROGRESS : compare,
                     bounds,
                     cex.allOps());
         }
-        Design design = DesignTarget.designOf(cex, null);
+        Design design = DesignTarget.designOf(cex, /* selected= */ null);
         if (design == null) {
             throw new BadInput(input.name() + ": " + DesignTarget.unknown(cex));
         }
@@ -177,12 +180,17 @@ public record Opening(
     private Opening enlarged() {
         int folioPages = 1 << bounds.order();
         int extraAddresses = Math.max(folioPages, bounds.contPtes());
+        int processes = bounds.mms() < EMPTY_MACHINE.mms() ? bounds.mms() + 1 : bounds.mms();
+        int addresses = Math.min(Va.MAX, bounds.vas() + extraAddresses);
+        // The frames are doubled, since system calls allocate only from one NUMA node, which has half of the frames.
+        int frames = ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages);
+        // With several swap devices, more slots would change which device a slot number belongs to.
+        int slots = bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folioPages) : bounds.slots();
         Bounds wider = new Bounds(
-                Math.max(bounds.mms(), Math.min(bounds.mms() + 1, EMPTY_MACHINE.mms())),
-                Math.min(Va.MAX, bounds.vas() + extraAddresses),
-                // Doubled, since system call moves allocate only from one NUMA node, which has half of the frames.
-                ModelSize.isLarge(bounds) ? bounds.pages() : 2 * (bounds.pages() + folioPages),
-                bounds.devices() == 1 ? Math.min(SlotId.MAX, bounds.slots() + folioPages) : bounds.slots(),
+                processes,
+                addresses,
+                frames,
+                slots,
                 bounds.granules(),
                 EMPTY_MACHINE.tags(),
                 EMPTY_MACHINE.data(),
@@ -193,7 +201,8 @@ public record Opening(
                 bounds.cont(),
                 bounds.regions());
         Opening larger = new Opening(design, bug, compare, wider, steps);
-        boolean fits = design.skipReason(wider) == null && steps.size() < larger.mostSteps();
+        boolean designSupportsSize = design.skipReason(wider) == null;
+        boolean fits = designSupportsSize && steps.size() < larger.mostSteps();
         return fits && larger.run().equals(run()) ? larger : this;
     }
 
@@ -215,12 +224,15 @@ public record Opening(
         return mostSteps(bounds);
     }
 
-    /** The length of the longest run whose states fit on a page. */
+    /** The length of the longest run whose states fit on the web page. */
     public static int mostSteps(Bounds bounds) {
         return Math.min(MOST_STEPS, MOST_ENTRIES / ModelSize.entries(bounds));
     }
 
-    /** The rule that the design's seeded bug breaks, from its committed file; empty without such a bug. */
+    /**
+     * The sentence that says which rule the design's seeded bug breaks. It is read from the bug's committed
+     * counterexample, and is empty if the design has no seeded bug.
+     */
     String why() {
         SeededBug seeded = bug == null ? null : SeededBugs.named(bug);
         return seeded == null

@@ -42,6 +42,7 @@ final class StepQuery {
         for (String pair : raw.split("&")) {
             String[] parts = pair.split("=", 2);
             String value = parts.length == 1 ? "" : URLDecoder.decode(parts[1], StandardCharsets.UTF_8);
+            // put returns a previous value only if the key is repeated.
             if (!KEYS.contains(parts[0]) || query.values.put(parts[0], value) != null) {
                 throw new BadInput("the address: found '" + requireAtMost(LONGEST_LINE, parts[0], "a key")
                         + "', expected each of " + String.join(", ", KEYS) + " at most once");
@@ -62,7 +63,10 @@ final class StepQuery {
         return new ChosenRun(opening, values.containsKey("progress") ? Compare.PROGRESS : opening.compare());
     }
 
-    /** Takes the query's steps, or without any the opening's. At a bad step, the run keeps those before it. */
+    /**
+     * Takes the steps of the query. If the query has no {@code steps} key, takes the steps that the command line has
+     * opened. A bad step throws, and the run then keeps the steps before the bad step.
+     */
     ChosenRun replayOn(ChosenRun run) {
         String steps = values.get("steps");
         if (steps == null) {
@@ -75,7 +79,7 @@ final class StepQuery {
         return run;
     }
 
-    /** The name of the chosen page; empty if the user has chosen none. */
+    /** The name of the selected page of memory; empty if the user has selected none. */
     String page() {
         return requireAtMost(LONGEST_LINE, values.getOrDefault("page", ""), "page");
     }
@@ -87,7 +91,7 @@ final class StepQuery {
                 .replaceAll("\\s+", " ");
     }
 
-    /** The relative address of a run's page, with the same chosen page. */
+    /** The relative URL that shows a run, with the same page of memory selected as in this query. */
     String addressOf(ChosenRun run) {
         String steps = run.ops().stream().map(op -> encode(OpText.of(op))).collect(Collectors.joining(";"));
         return "./?steps=" + steps + (page().isEmpty() ? "" : "&page=" + encode(page()))

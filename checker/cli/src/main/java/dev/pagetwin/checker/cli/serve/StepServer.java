@@ -49,13 +49,17 @@ import java.util.concurrent.locks.LockSupport;
 public final class StepServer implements AutoCloseable {
     private static final int THREADS = 4;
     private static final int TOKEN_BYTES = 16;
-    private static final String PLAIN = "text/plain";
+    private static final int ANY_FREE_PORT = 0;
+    private static final String PLAIN_TEXT = "text/plain";
     private static final String HTML = "text/html";
 
-    /** How long a new search waits for the previous one, which may just have been cancelled, to end. */
+    /** How long a new search waits for the previous search to end. The user may have cancelled that search just now. */
     private static final int SECONDS_TO_CANCEL = 3;
 
-    /** What the command line has opened: the design, the size of the machine, and any first steps. */
+    /**
+     * What the command line has opened: the design (the implementation under test), the size of the machine, and any
+     * first steps.
+     */
     private final Opening opening;
 
     private final HttpServer server;
@@ -85,7 +89,7 @@ public final class StepServer implements AutoCloseable {
         System.setProperty("sun.net.httpserver.nodelay", "true");
         System.setProperty("sun.net.httpserver.maxReqTime", "60");
         try {
-            HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+            HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", ANY_FREE_PORT), /* backlog= */ 0);
             StepServer started = new StepServer(opening, server);
             server.createContext("/", started::handle);
             server.setExecutor(started.threads);
@@ -111,7 +115,7 @@ public final class StepServer implements AutoCloseable {
 
     @Override
     public void close() {
-        server.stop(0);
+        server.stop(/* delay= */ 0);
         threads.shutdownNow();
     }
 
@@ -119,18 +123,18 @@ public final class StepServer implements AutoCloseable {
     private void handle(HttpExchange exchange) throws IOException {
         try (exchange) {
             String path = String.valueOf(exchange.getRequestURI().getRawPath());
-            // Any port will do, since ssh may forward another one.
+            // Any port will do, since the user may reach the server through a port that ssh forwards.
             String host = String.join(",", exchange.getRequestHeaders().getOrDefault("Host", List.of()));
             if (!host.matches("(127\\.0\\.0\\.1|localhost)(:\\d+)?")) {
-                send(exchange, HTTP_FORBIDDEN, PLAIN, "this server answers only as 127.0.0.1 or localhost");
+                send(exchange, HTTP_FORBIDDEN, PLAIN_TEXT, "this server answers only as 127.0.0.1 or localhost");
             } else if (!startsWithToken(path)) {
                 send(
                         exchange,
                         HTTP_FORBIDDEN,
-                        PLAIN,
+                        PLAIN_TEXT,
                         "the token is missing or wrong; open the address that pagetwin has printed");
             } else if (!exchange.getRequestMethod().equals("GET")) {
-                send(exchange, HTTP_BAD_METHOD, PLAIN, "this server answers only GET");
+                send(exchange, HTTP_BAD_METHOD, PLAIN_TEXT, "this server answers only GET");
             } else {
                 answerOrExplain(exchange, path.substring(tokenPath.length()));
             }
@@ -148,7 +152,7 @@ public final class StepServer implements AutoCloseable {
         try {
             answer(exchange, endpoint, StepQuery.parse(exchange.getRequestURI().getRawQuery()));
         } catch (RuntimeException | LinkageError | VirtualMachineError e) {
-            send(exchange, isUsersError(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN, errorLine(e));
+            send(exchange, isUsersError(e) ? HTTP_BAD_REQUEST : HTTP_INTERNAL_ERROR, PLAIN_TEXT, errorLine(e));
         }
     }
 
@@ -175,7 +179,7 @@ public final class StepServer implements AutoCloseable {
                 ChosenRun run = replay(query);
                 run.choose(query.line(), query.page());
                 exchange.getResponseHeaders().set("Location", query.addressOf(run));
-                send(exchange, HTTP_SEE_OTHER, PLAIN, "taken");
+                send(exchange, HTTP_SEE_OTHER, PLAIN_TEXT, "taken");
             }
             case "search" -> search(exchange, query);
             case "download" -> download(exchange, replay(query));
@@ -186,7 +190,7 @@ public final class StepServer implements AutoCloseable {
                 send(
                         exchange,
                         HTTP_NOT_FOUND,
-                        PLAIN,
+                        PLAIN_TEXT,
                         "there is no such page; open the address that pagetwin has printed");
         }
     }
@@ -216,7 +220,7 @@ public final class StepServer implements AutoCloseable {
         String fileName = cex == null ? "by-hand" + StepFile.EXTENSION : cex.id() + Counterexamples.EXTENSION;
         String text = cex == null ? run.stepFile() : Counterexamples.print(cex);
         exchange.getResponseHeaders().set("Content-Disposition", "attachment; filename=" + fileName);
-        send(exchange, HTTP_OK, PLAIN, text);
+        send(exchange, HTTP_OK, PLAIN_TEXT, text);
     }
 
     /**
@@ -228,12 +232,12 @@ public final class StepServer implements AutoCloseable {
         ChosenRun run = replay(query);
         Surroundings near = Surroundings.of(run, query.page());
         if (!acquireSearchPermit()) {
-            send(exchange, HTTP_UNAVAILABLE, PLAIN, "another search is running; cancel it first");
+            send(exchange, HTTP_UNAVAILABLE, PLAIN_TEXT, "another search is running; cancel it first");
             return;
         }
         PrintWriter lines = new PrintWriter(exchange.getResponseBody(), /* autoFlush= */ true, UTF_8);
         try {
-            sendHeaders(exchange, HTTP_OK, PLAIN, /* length= */ 0);
+            sendHeaders(exchange, HTTP_OK, PLAIN_TEXT, /* length= */ 0);
             NearestFailure nearest = NearestFailure.search(
                     run,
                     near,

@@ -34,8 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A machine has far too many possible steps to offer or to search them all, and most are alike: one free frame is as
  * good as the next. So this class picks a few values for each kind of argument: the selected address and its
- * neighbours, the frames and swap slots behind them, and some free ones. {@link #steps} combines these values into
- * steps.
+ * neighbours, the frames and swap slots behind them, and some free frames and slots. {@link #steps} combines these
+ * values into steps.
  *
  * @param machine the current state of the specification
  * @param mm the process of the selected page
@@ -43,8 +43,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record Surroundings(Machine machine, MmId mm, Va va) {
     /**
-     * If the machine has at most this many addresses or folios, all count as near. Also the most unmapped folios, and
-     * the most slots without users, that count as near.
+     * A limit with two uses. If the machine has at most this many addresses or folios, all of them count as near. And
+     * at most this many unmapped folios, and this many unused slots, are added to the near values.
      */
     private static final int FEW = 4;
 
@@ -67,13 +67,14 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     /** Guesses which page a failure concerns. The clues are tried from the strongest to the weakest. */
     private static Surroundings ofFailure(ChosenRun run) {
         RecordedRun recording = run.recording();
+        // A RecordedRun.Frame is the snapshot after one step, not a page frame.
         RecordedRun.Frame end = recording.after(recording.lastStep());
-        Machine before = recording
-                .after(Math.max(recording.firstStep(), end.step() - 1))
-                .spec()
-                .machine();
+        int previousStep = Math.max(recording.firstStep(), end.step() - 1);
+        Machine before = recording.after(previousStep).spec().machine();
         Divergence failure = run.divergence();
-        // The place of a difference names the objects concerned, such as a process and an address, or a frame.
+        // A failure lists the differences between the specification and the implementation. Each difference has a
+        // place, such as a process and an address, or a page frame. This tests whether the first place mentions a given
+        // name.
         Predicate<String> isNamed = symbol -> !failure.differences().isEmpty()
                 && failure.differences().get(0).place().mentions(symbol);
         // A contpte block is torn if only some of its PTEs have PTE_CONT.
@@ -89,7 +90,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         List<Predicate<Surroundings>> clues = List.of(
                 hasTornContpteBlock, addressDiffers, frameOrSlotDiffers, formerFrameOrSlotDiffers, movedInLastStep);
 
-        // If several pages fit a clue, the one that was named last wins.
+        // If several pages fit a clue, the page that a step has named last wins.
         Surroundings last = lastNamed(run);
         List<Surroundings> pages = new ArrayList<>(List.of(last));
         pages.addAll(all(run.machine()));
@@ -103,7 +104,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return last;
     }
 
-    /** The names of this page's frame and swap slot in a state, with "null" for one that it lacks. */
+    /** The names of this page's frame and swap slot in a state, with "null" for a missing frame or slot. */
     private List<String> frameAndSlot(Machine state) {
         PagePlace place = PagePlace.of(state, mm, va);
         return List.of(String.valueOf(place.frame()), String.valueOf(place.slot()));
@@ -138,7 +139,7 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return mm + " " + va;
     }
 
-    /** The process that a fork would create, or the selected one if all exist. */
+    /** The process that a fork would create, or the selected process if all processes exist. */
     public MmId child() {
         return machine.bounds().mmIds().stream()
                 .filter(id -> !machine.alive(id))
@@ -173,7 +174,10 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         return Va.of(va.index() / folioPages() * folioPages());
     }
 
-    /** Where mremap can move the page or its folio: the first other aligned address without a VMA, if there is one. */
+    /**
+     * Where mremap can move the page or its folio: the first other aligned address at which no process has a VMA.
+     * Without such an address, returns the selected address.
+     */
     public Va hole() {
         for (int index = 0; index < machine.bounds().vas(); index += folioPages()) {
             Va address = Va.of(index);
@@ -214,8 +218,8 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /**
-     * The possible steps near the page. An operation without any contributes the step that is closest to being
-     * possible, so that the browser can say why it is not.
+     * The possible steps near the page. If an operation has no possible step, the list holds its step that is closest
+     * to being possible, so that the browser can say why that step is refused.
      */
     List<Op> steps() {
         List<Op> steps = new ArrayList<>();
@@ -309,7 +313,8 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
         List<Pfn> free = machine.bounds().pfns().stream()
                 .filter(frame -> machine.free(frame) && !machine.unavailableForData(frame))
                 .toList();
-        // Add free frames that can have tags, and one free frame inside a tag storage block.
+        // Add free frames that can have tags, and one free frame inside a block of tag storage, which is memory that
+        // can hold the tags of other frames.
         frames.addAll(firstFree(free.stream().filter(machine::taggable).toList()));
         free.stream()
                 .filter(frame -> machine.blockAround(frame) != null)
@@ -324,7 +329,8 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /**
-     * The near swap slots: those of the near addresses, a few allocated ones without users, and free ones per device.
+     * The near swap slots: the slots of the near addresses, a few allocated slots that no swap entry refers to, and
+     * free slots of each device.
      */
     private List<SlotId> slots() {
         List<SlotId> slots = new ArrayList<>();
@@ -347,15 +353,15 @@ public record Surroundings(Machine machine, MmId mm, Va va) {
     }
 
     /**
-     * Picks from free frames or slots, given in rising order: the first one, and the start of the first aligned range
-     * that can hold a large folio.
+     * Picks up to two frames or slots from a list of free ones in rising order. The first pick is the first of the
+     * list. The second pick is the start of the first aligned range that can hold a large folio.
      */
     private <T extends Id> List<T> firstFree(List<T> free) {
-        int last = folioPages() - 1;
-        for (int i = 0; i + last < free.size(); i++) {
+        int lastOffset = folioPages() - 1;
+        for (int i = 0; i + lastOffset < free.size(); i++) {
             int start = free.get(i).index();
             boolean isAligned = start % folioPages() == 0;
-            boolean isContiguous = free.get(i + last).index() == start + last;
+            boolean isContiguous = free.get(i + lastOffset).index() == start + lastOffset;
             if (isAligned && isContiguous) {
                 return List.of(free.get(0), free.get(i));
             }

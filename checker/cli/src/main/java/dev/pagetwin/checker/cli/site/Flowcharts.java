@@ -29,7 +29,10 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     /** More names than this on an arrow make a diagram hard to read. */
     private static final int NAMES_ON_ARROW = 2;
 
-    /** The kernels that took an arrow by an operation, which may be {@link Sighting#ANY}. */
+    /**
+     * The real kernels that were seen to take an arrow through an operation. {@link Sighting#ANY} matches any
+     * operation.
+     */
     List<SeenOnLinux> seenOn(Arrow arrow, String operation) {
         Sighting sighting = new Sighting(arrow, operation);
         return kernels.stream()
@@ -43,8 +46,9 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
     }
 
     /**
-     * The traces of an arrow, the most important first. The criteria, in order: not specific to SPARC ADI, by one of
-     * the core operations, seen on Linux, and short.
+     * The traces of an arrow, the most important first. Traces that need SPARC ADI (memory tagging on SPARC) come last.
+     * Apart from that, a trace ranks higher if its operation is a basic one ({@link Preset#CORE}), then if it was seen
+     * on Linux, and then if it is shorter. Note that false sorts before true.
      */
     List<ArrowTrace> ranked(Arrow arrow) {
         return traces.of(arrow).stream()
@@ -66,16 +70,15 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
             text.append("    " + state.id() + "(\"" + state.label().replace(", ", ",<br>") + "\")\n");
         }
         for (Arrow arrow : inDrawingOrder(traces.arrows(diagram))) {
-            boolean dotted = !kernels.isEmpty()
-                    && diagram.whyNotCompared().isEmpty()
-                    && seenOn(arrow, Sighting.ANY).isEmpty();
+            boolean isComparedWithLinux = !kernels.isEmpty() && diagram.whyNotCompared().isEmpty();
+            boolean dotted = isComparedWithLinux && seenOn(arrow, Sighting.ANY).isEmpty();
             text.append("    " + arrow.from().id() + (dotted ? " -.->" : " -->"));
             text.append("|\"" + label(arrow) + "\"| " + arrow.to().id() + "\n");
         }
         return text.toString();
     }
 
-    /** Mermaid's layout depends on the order of the arrows. In this one, none of them cross. */
+    /** Mermaid's layout depends on the order of the arrows. In the order that is returned, no arrows cross. */
     private static List<Arrow> inDrawingOrder(List<Arrow> arrows) {
         Predicate<Arrow> forward = arrow -> arrow.from().compareTo(arrow.to()) < 0;
         Comparator<Arrow> longestFirst =
@@ -110,7 +113,7 @@ public record Flowcharts(ArrowTraces traces, List<SeenOnLinux> kernels) {
         return String.join("<br>", names) + (more == 0 ? "" : " +" + more);
     }
 
-    /** The script that draws them, with its licence. */
+    /** Mermaid's JavaScript, which draws the diagrams in the browser, preceded by its licence. */
     static String mermaidScript() {
         String properties = Resource.text(Flowcharts.class, "/META-INF/maven/org.webjars.npm/mermaid/pom.properties");
         String version = properties.replaceFirst("(?s).*version=(\\S+).*", "$1");

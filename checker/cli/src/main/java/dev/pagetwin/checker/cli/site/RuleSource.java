@@ -14,14 +14,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The source code of one operation of the specification, as the web site and {@code list ops} quote it. The build
- * copies the specification's sources into the jar, and this class cuts them up with regular expressions. These rely on
- * the layout that the code formatter enforces.
+ * copies the specification's sources into the jar, and this class cuts them up with regular expressions. The
+ * expressions rely on the layout that the code formatter enforces.
  *
  * @param file the name of the top-level class
  * @param comment the record's javadoc as plain text, without its block tags
- * @param code the record, with its guard and step
+ * @param code the operation's record, with its guard (precondition) and its step (effect)
  */
 record RuleSource(String file, String comment, String code) {
+    private static final String NO_STYLE = "";
     private static final String COMMENT = "(?<comment>/\\*(?s:.*?)\\*/|//.*)";
     private static final String STRING_LITERAL = "\"[^\"\\n]*\"";
 
@@ -45,7 +46,8 @@ record RuleSource(String file, String comment, String code) {
      * A piece of highlighted code. The fields that do not apply are empty.
      *
      * @param file the source file that declares the method which this piece calls
-     * @param anchor that method; without a file, the method that this piece declares
+     * @param anchor the name of the called method. If {@code file} is empty, the name of the method that this piece
+     *     declares
      */
     record Span(String text, String style, String file, String anchor) {
         /** The templates escape a line break, so they get the lines one by one. */
@@ -53,8 +55,8 @@ record RuleSource(String file, String comment, String code) {
             return List.of(text.split("\n", -1));
         }
 
-        static Span plain(String text, String style) {
-            return new Span(text, style, "", "");
+        static Span unlinked(String text, String style) {
+            return new Span(text, style, /* file= */ "", /* anchor= */ "");
         }
     }
 
@@ -111,29 +113,29 @@ record RuleSource(String file, String comment, String code) {
         List<Span> spans = new ArrayList<>();
         int previousEnd = 0;
         for (Matcher token = TOKEN.matcher(code); token.find(); previousEnd = token.end()) {
-            spans.add(Span.plain(code.substring(previousEnd, token.start()), ""));
+            spans.add(Span.unlinked(code.substring(previousEnd, token.start()), NO_STYLE));
             String text = token.group();
             String type = token.group("type");
             if (type != null && resource(type) != null) {
                 // A call into another file of the specification.
-                spans.add(new Span(text, "", type, text.substring(type.length() + 1)));
+                spans.add(new Span(text, NO_STYLE,  type, text.substring(type.length() + 1)));
             } else if (declaredInCode.containsValue(token.start())) {
                 // A declaration, which links can point to.
-                spans.add(new Span(text, "", "", text));
+                spans.add(new Span(text, NO_STYLE, /* file= */ "", /* anchor= */ text));
             } else if (declaredInFile.containsKey(text) && code.charAt(token.start() - 1) != '.') {
                 // A call of a static method in the same file.
-                spans.add(new Span(text, "", file, text));
+                spans.add(new Span(text, NO_STYLE,  file, text));
             } else if (token.group("comment") != null) {
-                spans.add(Span.plain(text, "comment"));
+                spans.add(Span.unlinked(text, "comment"));
             } else {
-                spans.add(Span.plain(text, token.group("keyword") == null ? "" : "keyword"));
+                spans.add(Span.unlinked(text, token.group("keyword") == null ? NO_STYLE : "keyword"));
             }
         }
-        spans.add(Span.plain(code.substring(previousEnd), ""));
+        spans.add(Span.unlinked(code.substring(previousEnd), NO_STYLE));
         return spans;
     }
 
-    /** The position of each static method's name; for an overloaded one, the first. */
+    /** The position of each static method's name; for an overloaded method, the first position. */
     private static Map<String, Integer> declarations(String code) {
         Map<String, Integer> positions = new HashMap<>();
         for (Matcher method = DECLARATION.matcher(code); method.find(); ) {

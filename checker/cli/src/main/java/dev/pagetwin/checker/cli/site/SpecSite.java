@@ -40,7 +40,8 @@ import java.util.stream.Stream;
  *   <li>{@code arrows}: a page for each arrow, which is a change of state in a diagram;
  *   <li>{@code rules}: a page for each operation of the specification, with its code;
  *   <li>{@code traces}: for each arrow and each operation that causes it, a shortest run that takes the arrow;
- *   <li>{@code counterexamples}: for each checked property, a run of a seeded bug that violates it;
+ *   <li>{@code counterexamples}: for each checked property, a run in which a seeded bug (a deliberate mistake) violates
+ *       it;
  *   <li>{@code source}: the specification's source files.
  * </ul>
  *
@@ -115,7 +116,7 @@ public final class SpecSite {
         Map<String, Object> model = new HashMap<>();
         model.put("diagrams", Stream.of(Diagram.values()).map(this::addDiagram).toList());
         model.put("chapters", Ops.CHAPTERS.stream().map(this::addChapter).toList());
-        // The cores: small specifications of one subject each.
+        // The core specifications: each is a small, separate model of one subject.
         for (Class<?> core : List.of(TaggedSwap.class, ContpteBlocks.class, DynamicTagStorage.class)) {
             addSource(core.getSimpleName());
         }
@@ -153,7 +154,8 @@ public final class SpecSite {
                 long seen = arrows.stream()
                         .filter(arrow -> charts.seenOn(arrow, Sighting.ANY).contains(kernel))
                         .count();
-                row.add(diagram.whyNotCompared().isEmpty() ? String.valueOf(seen) : "not compared");
+                boolean isComparedWithLinux = diagram.whyNotCompared().isEmpty();
+                row.add(isComparedWithLinux ? String.valueOf(seen) : "not compared");
             }
             rows.add(row);
         }
@@ -167,6 +169,7 @@ public final class SpecSite {
     private void addProperties(Map<String, Object> index) {
         Map<String, List<BrokenProperty>> propertiesByKind = BrokenProperty.byKind();
         List<LinuxFindings.Rule> kernelRules = new ArrayList<>();
+        // The rules for real kernels come from the "pagetwin linux" part, which a build may lack.
         LinuxFindings.supplied().forEach(findings -> kernelRules.addAll(findings.rules()));
         Set<String> linkedBugs = new HashSet<>();
         for (List<BrokenProperty> properties : propertiesByKind.values()) {
@@ -248,6 +251,7 @@ public final class SpecSite {
     private void addTrace(String page, String title, PassingRun run, Diagram diagram) {
         Map<Integer, String> remarks = new TreeMap<>();
         for (int step = 1; step <= run.steps().size(); step++) {
+            // A projection is the state of the model, reduced to the states that the diagrams show.
             Projection before = Projection.of(run.recording(), step - 1);
             Projection after = Projection.of(run.recording(), step);
             String arrows = before.arrowsTo(after).stream()
@@ -283,7 +287,10 @@ public final class SpecSite {
         return rule;
     }
 
-    /** Adds a source file, and every file whose methods it calls. */
+    /**
+     * Adds a source file, and every file whose methods it calls. An empty name, as in a span without a link, is
+     * ignored.
+     */
     private void addSource(String file) {
         if (file.isEmpty() || !sourceFiles.add(file)) {
             return;
@@ -305,6 +312,6 @@ public final class SpecSite {
 
     private void add(String page, String html) {
         files.put(page, html);
-        progress.at(Phrases.count(files.size(), "page"), 0, 0);
+        progress.at(Phrases.count(files.size(), "page"), /* done= */ 0, /* total= */ 0);
     }
 }

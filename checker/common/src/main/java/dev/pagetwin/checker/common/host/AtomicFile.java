@@ -49,7 +49,7 @@ public final class AtomicFile {
             throw new IOException(file + " is not a file's name");
         }
         if (isSpecial(file)) {
-            throw new FileSystemException(file.toString(), null, "not a regular file");
+            throw new FileSystemException(file.toString(), /* other= */ null, "not a regular file");
         }
         Files.createDirectories(directory);
         String prefix = "." + absolute.getFileName() + ".";

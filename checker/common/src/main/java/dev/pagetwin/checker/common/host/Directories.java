@@ -37,7 +37,8 @@ public final class Directories {
     }
 
     /**
-     * Fills a temporary directory beside {@code directory} and then moves it there, replacing what was there.
+     * Fills a temporary directory beside {@code directory} and then renames it to {@code directory}. Any old content is
+     * replaced.
      *
      * @throws SetupException if the work or the move fails with an I/O error
      */
@@ -190,7 +191,7 @@ public final class Directories {
     }
 
     /**
-     * The directories in a directory whose names do not begin with a dot, by name.
+     * The subdirectories of a directory, sorted by name. Names that begin with a dot are left out.
      *
      * @throws UncheckedIOException if a directory cannot be listed
      */

@@ -74,8 +74,8 @@ public final class Subprocess {
         }
 
         /**
-         * Removes the prefix and the closing remark of an apt error, a final full stop, and repeated
-         * spaces.
+         * Shortens an error line. Removes the "E: " with which apt begins an error, a final full stop with any "Updates
+         * for ..." remark of apt after it, and repeated spaces.
          */
         private static String tidy(String errorLine) {
             return errorLine
@@ -94,8 +94,8 @@ public final class Subprocess {
     public Result run(Path scratch, Duration limit) {
         try {
             Files.createDirectories(scratch);
-            Path out = Files.createTempFile(scratch, "out", null);
-            Path err = Files.createTempFile(scratch, "err", null);
+            Path out = Files.createTempFile(scratch, "out", /* suffix= */ null);
+            Path err = Files.createTempFile(scratch, "err", /* suffix= */ null);
             try {
                 int code = run(out, err, limit);
                 return new Result(code, text(out), text(err));

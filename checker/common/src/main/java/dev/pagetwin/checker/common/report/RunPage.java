@@ -60,7 +60,8 @@ public record RunPage(
         }
 
         /**
-         * A litmus test's table: a row for each outcome, with the number of runs that had it on each design or kernel.
+         * The table of a litmus test, which is a short program of system calls. There is a row for each outcome, and a
+         * column for each design or kernel. A cell counts the runs that had the outcome.
          */
         private static Section of(String title, OutcomeRows table) {
             List<String> head = new ArrayList<>(List.of("outcome"));
@@ -69,9 +70,10 @@ public record RunPage(
                     .map(row -> Stream.concat(Stream.of(row.text()), row.counts().stream())
                             .toList())
                     .toList();
+            // The observed values that are the same in all outcomes go into the note, and not into the rows.
             StringJoiner always = new StringJoiner(" ", "In every outcome: ", "").setEmptyValue("");
-            table.always().forEach((fact, value) -> always.add(fact + "=" + value));
-            return new Section(title, always.toString(), "", head, rows);
+            table.always().forEach((name, value) -> always.add(name + "=" + value));
+            return new Section(title, always.toString(), /* plot= */ "", head, rows);
         }
     }
 
@@ -136,7 +138,7 @@ public record RunPage(
                 Map.entry("table", !rows.isEmpty()));
     }
 
-    /** The page with another last line, such as the one after a baseline is applied. */
+    /** The page with another last line, for example after the baseline of known failures has changed the verdict. */
     public String html(VerdictLine otherLine) {
         return new RunPage(command, otherLine, notes, found, sections, document).html();
     }

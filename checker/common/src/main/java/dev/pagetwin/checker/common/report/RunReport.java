@@ -44,7 +44,7 @@ public record RunReport(String command, RunResult result) {
     /**
      * The short text report, in paragraphs:
      * <ol>
-     *   <li>the new failures: all that have a counterexample, and the first few others;
+     *   <li>the new failures: every failure with a counterexample, and the first few without;
      *   <li>if the run is inconclusive, the first few inconclusive tests that have details;
      *   <li>what was tested.
      * </ol>
@@ -78,6 +78,7 @@ public record RunReport(String command, RunResult result) {
         paragraphs.add(result.summary());
         return paragraphs.stream()
                 .filter(paragraph -> !paragraph.isEmpty())
+                // A blank line follows each paragraph.
                 .flatMap(paragraph -> Stream.concat(paragraph.stream(), Stream.of("")))
                 .toList();
     }
@@ -94,7 +95,10 @@ public record RunReport(String command, RunResult result) {
         return lines;
     }
 
-    /** The members common to all targets, followed by the target's own. */
+    /**
+     * The JSON report. The members that every report has come first, and then the members for the kind of code under
+     * test.
+     */
     public Record json() {
         return new Document(
                 command,
@@ -182,7 +186,9 @@ public record RunReport(String command, RunResult result) {
         return test.name().replaceAll("[^\\w.@-]", "-") + ".html";
     }
 
-    /** The HTML of {@code index.html}: the run's own page if it has one, or else a table of the tests. */
+    /**
+     * The HTML of {@code index.html}: the run's own page if the result provides a page, or else a table of the tests.
+     */
     private String index() {
         Function<VerdictLine, String> customRenderer = result.html();
         if (customRenderer != null) {
@@ -193,7 +199,7 @@ public record RunReport(String command, RunResult result) {
                         List.of(test.name(), test.text(), test.html() == null ? test.detail() : "see " + page(test)))
                 .toList();
         List<RunPage.Section> sections = new ArrayList<>(RunPage.Section.ofOutcomes(result.tests()));
-        sections.add(new RunPage.Section("Tests", "", "", List.of("test", "result", "detail"), rows));
-        return new RunPage(command, result.verdictLine(), result.summary(), List.of(), sections, json()).html();
+        sections.add(new RunPage.Section("Tests", /* note= */ "", /* plot= */ "", List.of("test", "result", "detail"), rows));
+        return new RunPage(command, result.verdictLine(), result.summary(), /* found= */ List.of(), sections, json()).html();
     }
 }

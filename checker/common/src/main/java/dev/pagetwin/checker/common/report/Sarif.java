@@ -80,7 +80,7 @@ public final class Sarif {
     public static Record of(String command, List<TestResult> tests) {
         List<TestResult> findings = tests.stream().filter(Sarif::isFinding).toList();
         Map<String, String> rules = rules();
-        // A rule that is not a standard one gets its id as its description.
+        // If a finding violates a rule that rules() does not describe, add the rule, with its id as its description.
         findings.forEach(finding -> rules.putIfAbsent(ruleId(finding), ruleId(finding)));
         List<String> ids = List.copyOf(rules.keySet());
         List<Rule> described =
@@ -96,7 +96,10 @@ public final class Sarif {
         return new Log(SCHEMA, "2.1.0", List.of(run));
     }
 
-    /** Whether a test is reported: a new failure, or another result with a location, unless it is known. */
+    /**
+     * Whether a test is reported. Every new failure is reported. Any other result is reported if it has a location in a
+     * file and is not a known failure.
+     */
     private static boolean isFinding(TestResult test) {
         return test.isNewFailure() || (test.location() != null && !test.known());
     }
@@ -127,7 +130,7 @@ public final class Sarif {
                 rule,
                 "error",
                 new Message(finding.message()),
-                where == null ? List.of() : List.of(location(where.file(), where.line(), "")),
+                where == null ? List.of() : List.of(location(where.file(), where.line(), /* message= */ "")),
                 fingerprint(finding.signature()),
                 where == null || where.trace().isEmpty() ? null : List.of(flow(where)));
     }
@@ -161,7 +164,7 @@ public final class Sarif {
         return uri.toString();
     }
 
-    /** A hash of the failure's signature. */
+    /** A hash of the failure's signature, which is the text that identifies the failure across runs. */
     private static Fingerprints fingerprint(String identity) {
         try {
             byte[] digest = MessageDigest.getInstance("SHA-256").digest(identity.getBytes(StandardCharsets.UTF_8));

@@ -7,7 +7,7 @@ import java.util.Locale;
 
 /** A plain table: columns as wide as their widest cell, numbers to the right, two spaces between columns. */
 public final class Table {
-    private static final String GAP = "  ";
+    private static final String COLUMN_SEPARATOR = "  ";
     /** The indentation of continuation lines in the first column. */
     private static final String INDENT = "  ";
 
@@ -77,13 +77,13 @@ public final class Table {
 
     /**
      * Finds how many columns from {@code start} on fit beside the first column, if all cells are wrapped as tightly as
-     * possible. Returns the index after the last of them. One column is taken even if it does not fit.
+     * possible. Returns the index after the last column that fits. One column is taken even if it does not fit.
      */
     private int endOfColumnsThatFit(int start, int lineWidth) {
         int room = lineWidth - widestWord(0);
         int end = start;
         while (end < headings.size()) {
-            int needed = GAP.length() + widestWord(end);
+            int needed = COLUMN_SEPARATOR.length() + widestWord(end);
             if (end > start && needed > room) {
                 break;
             }
@@ -98,7 +98,7 @@ public final class Table {
         int tableWidth = widths[0];
         for (int column = 1; column < widths.length; column++) {
             if (widths[column] > 0) {
-                tableWidth += GAP.length() + widths[column];
+                tableWidth += COLUMN_SEPARATOR.length() + widths[column];
             }
         }
         for (; tableWidth > lineWidth; tableWidth--) {
@@ -125,7 +125,9 @@ public final class Table {
     private List<String> formatRow(List<String> cells, int[] widths) {
         List<List<String>> linesByColumn = new ArrayList<>();
         for (int i = 0; i < widths.length; i++) {
-            linesByColumn.add(widths[i] == 0 ? List.of() : wrapCell(cells.get(i), widths[i], i == 0 ? INDENT : ""));
+            boolean isHidden = widths[i] == 0;
+            String indent = i == 0 ? INDENT : "";
+            linesByColumn.add(isHidden ? List.of() : wrapCell(cells.get(i), widths[i], indent));
         }
         List<String> lines = new ArrayList<>();
         int height = linesByColumn.stream().mapToInt(List::size).max().orElse(0);
@@ -137,7 +139,7 @@ public final class Table {
                         : "";
                 String padding = " ".repeat(widths[i] - part.length());
                 boolean isRightAligned = headings.get(i).startsWith(">");
-                line.append(i == 0 || widths[i] == 0 ? "" : GAP)
+                line.append(i == 0 || widths[i] == 0 ? "" : COLUMN_SEPARATOR)
                         .append(isRightAligned ? padding + part : part + padding);
             }
             lines.add(line.toString().stripTrailing());
@@ -173,7 +175,10 @@ public final class Table {
         return widest;
     }
 
-    /** The least width of a column: that of its longest word, with the indentation of a continuation line. */
+    /**
+     * The least width of a column, which is the length of its longest word. In the first column, a word that may start
+     * a continuation line counts with its indentation.
+     */
     private int widestWord(int column) {
         int widest = 1;
         for (String cell : headingAndCells(column)) {

@@ -93,8 +93,8 @@ public record Baseline(Set<String> signatures, boolean recording) {
         List<TestResult> tests = result.tests().stream()
                 .map(test -> test.isNewFailure() && accepts(test.signature()) ? test.asKnown() : test)
                 .toList();
-        // If a failure has become known, the old conclusion is out of date. Without one, the last line counts the
-        // tests.
+        // If a failure has become known, the old conclusion is out of date. An empty conclusion makes the last line
+        // count the tests instead.
         String conclusion = tests.equals(result.tests()) ? result.conclusion() : "";
         return new RunResult(
                 tests, result.summary(), conclusion, result.json(), result.html(), result.hasCompleteReport());

@@ -19,7 +19,7 @@ public final class Output {
     private Output() {}
 
     /**
-     * Rejects an unwritable directory before the run starts. It need not exist yet.
+     * Rejects an unwritable directory before the run starts. The directory need not exist yet.
      *
      * @throws BadInput if the path, or its nearest existing parent, is not a writable directory
      */

@@ -32,17 +32,19 @@ public record RunResult(
     }
 
     public RunResult(List<TestResult> tests, List<String> summary) {
-        this(tests, summary, "", null, null);
+        this(tests, summary, /* conclusion= */ "", /* json= */ null, /* html= */ null);
     }
 
-    /** FAIL for a new failure; else INCONCLUSIVE if any test is, or if no test ran; else PASS. */
+    /**
+     * The verdict is FAIL if a test has a new failure, which is a failure that was not expected. Otherwise it is
+     * INCONCLUSIVE if any test is inconclusive or no test ran, and PASS in all other cases.
+     */
     public Verdict verdict() {
         if (hasFailed()) {
             return Verdict.FAIL;
         }
-        return count(Verdict.INCONCLUSIVE) > 0 || count(Verdict.SKIP) == tests.size()
-                ? Verdict.INCONCLUSIVE
-                : Verdict.PASS;
+        boolean noTestRan = count(Verdict.SKIP) == tests.size();
+        return count(Verdict.INCONCLUSIVE) > 0 || noTestRan ? Verdict.INCONCLUSIVE : Verdict.PASS;
     }
 
     /** The verdict of a run with these results. */
@@ -97,6 +99,6 @@ public record RunResult(
         }
         List<TestResult> results = new ArrayList<>(tests);
         results.add(TestResult.of("run", Verdict.INCONCLUSIVE, "interrupted"));
-        return new RunResult(results, summary, "", json, html, hasCompleteReport);
+        return new RunResult(results, summary, /* conclusion= */ "", json, html, hasCompleteReport);
     }
 }

@@ -30,7 +30,7 @@ public record TestResult(
         @Nullable Supplier<String> html,
         @Nullable OutcomeRows outcomes,
         Excuse excuse) {
-    /** Why a result that is no PASS does not count against the target. */
+    /** Why a FAIL or an INCONCLUSIVE does not count against the code under test. */
     public enum Excuse {
         NONE,
         /** The failure is expected, and so does not fail the run. */
@@ -48,7 +48,8 @@ public record TestResult(
     /** A result whose signature is its name and message. */
     public static TestResult of(String name, Verdict verdict, String message) {
         String signature = name + ": " + message;
-        return new TestResult(name, verdict, message, signature, signature, "", null, null, null, null, Excuse.NONE);
+        return new TestResult(name, verdict, message, signature, /* title= */ signature, /* detail= */ "",
+                /* counterexample= */ null, /* location= */ null, /* html= */ null, /* outcomes= */ null, Excuse.NONE);
     }
 
     public TestResult withName(String name) {
