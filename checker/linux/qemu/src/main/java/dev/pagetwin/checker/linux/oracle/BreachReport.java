@@ -28,6 +28,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <i>shortfall</i> is the reason why a flush has not removed the old translation. In Arm's terms, a TLBI is the
  * instruction that invalidates TLB entries, a DSB is the barrier that waits for it, and an ASID names an address space.
+ *
+ * <p>{@code breach.store()} is the central store, with the entry before it in {@code was()} and the entry after it in
+ * {@code now()}. Null stands for an invalid entry. {@code breach.other()} is the second event that takes part in the
+ * breach, such as the reuse of the frame.
  */
 public final class BreachReport {
     // The positions in a recorded stack.
@@ -50,7 +54,8 @@ public final class BreachReport {
      */
     public record Event(String what, String table, List<String> tlb) {
         /**
-         * Reads an event from a match of {@link #EVENT}. The old entry, which may follow the current one, is dropped.
+         * Reads an event from a match of {@link #EVENT}. If the page table line ends in "; was ...", that part is
+         * dropped.
          */
         private static Event of(MatchResult match) {
             String current = String.valueOf(match.group(2)).split("; was ")[0];
@@ -86,8 +91,10 @@ public final class BreachReport {
         MmuTrace.Origin store = origins.apply(breach.store());
         MmuEvent other = breach.other();
         int otherCall = other == null ? store.call() : origins.apply(other).call();
-        // The breach is complete at the later event. Call 0 means that an event lies outside the program's calls.
-        int call = otherCall == 0 || store.call() == 0 ? otherCall : Math.max(otherCall, store.call());
+        // The failure belongs to the later of the two calls. Call 0 means that an event lies outside the program's
+        // calls, and then the call of the other event counts.
+        boolean isOutsideCalls = otherCall == 0 || store.call() == 0;
+        int call = isOutsideCalls ? otherCall : Math.max(otherCall, store.call());
         return Failure.ofBreach(
                 breach.rule().title(),
                 symbols.function(store.stack()[PROGRAM_COUNTER]),
@@ -140,7 +147,7 @@ public final class BreachReport {
         return String.join("\n", lines);
     }
 
-    /** Adds the write to the frame that the store maps too early, if the breach has one. */
+    /** If the store maps a frame before its tags are ready, adds the earlier write to that frame. */
     private void addEventBeforeStore(String oldEntry) {
         MmuEvent other = breach.other();
         if (breach.shortfall() == null && other instanceof Filled fill) {
@@ -161,11 +168,13 @@ public final class BreachReport {
             addEvent(flush, describe(shortfall, flush), table, staleTlb);
         }
         if (other instanceof Stored second) {
+            // The old translation can still be in a TLB only if a flush has fallen short.
+            Descriptor staleEntry = shortfall == null ? null : store.was();
             addEvent(
                     second,
                     describe(second),
                     describeEntry(second.now()),
-                    describeBoth(shortfall == null ? null : store.was(), second.now()));
+                    describeBoth(staleEntry, second.now()));
         } else if (breach.rule() != MmuRule.BARRIER_AFTER_TAGS && other instanceof TagsFilled tags) {
             addEvent(tags, "the tags of frame " + hex(tags.frame()) + " are written", table, table);
         } else if (shortfall != null) {
@@ -204,8 +213,9 @@ public final class BreachReport {
     }
 
     /**
-     * Whether the link register adds nothing to a stack. It supplies the caller only of a function that has no frame
-     * record. Otherwise it points into the function itself, or repeats the first return address.
+     * Whether the link register adds nothing to a stack. The register is useful only in a function without a frame
+     * record, where it is the only trace of the caller. In other functions it points into the function itself, or
+     * repeats the first return address.
      */
     private boolean isLinkRegisterRedundant(long[] stack) {
         long link = stack[LINK_REGISTER];

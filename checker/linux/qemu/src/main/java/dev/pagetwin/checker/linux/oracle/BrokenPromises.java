@@ -14,11 +14,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Splits a failing test of a {@link Promise} into separate bugs. A promise is a documented guarantee of the kernel, and
- * its test is a program of independent calls, each of which checks it under other circumstances.
+ * its test is a program of independent calls. Each call checks the promise under different circumstances.
  *
  * <p>A run is judged only up to its first failure, so this class runs the remaining calls again until none fails. It
- * also simplifies each failing call. For example, a bug in synchronous tag checks fails them after a fork and under a
- * tracer too, but should be reported once.
+ * also simplifies each failing call. For example, if synchronous tag checks are broken, the calls that test them after
+ * a fork and under a tracer fail too. All these calls simplify to the same call.
  */
 public final class BrokenPromises {
     private BrokenPromises() {}
@@ -32,13 +32,14 @@ public final class BrokenPromises {
         List<Outcome> failing = new ArrayList<>();
         Set<Symptom> symptoms = new HashSet<>();
         Outcome outcome = first;
+        // Repeats until a run passes, or fails in another way than by a broken promise.
         for (Symptom symptom = Symptom.of(outcome); symptom != null; symptom = Symptom.of(outcome)) {
             Program program = outcome.program();
             if (symptoms.add(symptom)) {
                 failing.add(simplify(runner, outcome, symptom));
             }
-            List<Call> laterCalls = program.calls()
-                    .subList(outcome.judged() + 1, program.calls().size());
+            int failingIndex = outcome.judged(); // all calls before it have passed
+            List<Call> laterCalls = program.calls().subList(failingIndex + 1, program.calls().size());
             outcome = runner.run(new Program(program.setup(), laterCalls));
         }
         if (outcome.failure() != null) {
@@ -56,18 +57,21 @@ public final class BrokenPromises {
                 return null;
             }
             Violation.Mismatch result = failure.mismatch();
-            return result == null
-                    ? null
-                    : new Symptom(
-                            failure.subject(), result.found() ^ result.allowed().get(0));
+            if (result == null) {
+                return null;
+            }
+            long wrongBits = result.found() ^ result.allowed().get(0);
+            return new Symptom(failure.subject(), wrongBits);
         }
     }
 
     /** Returns the outcome of the simplest call that gets the same bits wrong. */
     private static Outcome simplify(Runner runner, Outcome outcome, Symptom symptom) {
-        for (Call call : simplerCalls(outcome.program().calls().get(outcome.judged()))) {
+        Call failingCall = outcome.program().calls().get(outcome.judged());
+        for (Call call : simplerCalls(failingCall)) {
             Program program = new Program(outcome.program().setup(), List.of(call));
-            if (!program.defined().equals(program)) {
+            boolean isDefinedBySpecification = program.defined().equals(program);
+            if (!isDefinedBySpecification) {
                 continue;
             }
             Outcome simpler = runner.run(program);
@@ -79,7 +83,10 @@ public final class BrokenPromises {
         return outcome;
     }
 
-    /** Returns the variants of a call that each drop or simplify one circumstance, such as the use of PSTATE.TCO. */
+    /**
+     * Returns the variants of a call that each drop or simplify one circumstance, such as the use of PSTATE.TCO (the
+     * bit that overrides tag checks). {@code ACROSS} names an event, such as a fork, that the promise must survive.
+     */
     private static List<Call> simplerCalls(Call call) {
         List<Call> calls = new ArrayList<>();
         for (Arg circumstance : List.of(Arg.ACROSS, Arg.TCO, Arg.STORE_ONLY, Arg.PREFERRED)) {

@@ -67,7 +67,7 @@ final class CallJudge {
      * @param steps the number of these steps
      * @param calls the number of calls in them
      * @param oracle the specification's state after them
-     * @param tables the page tables after the last of the steps; null if they or the VMAs are not known
+     * @param tables the page tables after the last of the steps; null if the page tables or the VMAs are not known
      */
     record Prefix(
             int steps,
@@ -82,7 +82,8 @@ final class CallJudge {
         this.trace = trace;
         this.pageSize = pageSize;
         this.prefixes = prefixes;
-        // If this trace continues a paused one with the same setup, start from the judgement of that.
+        // If this trace continues a paused trace with the same setup, start from the cached judgement of the paused
+        // trace.
         Trace earlier = trace.earlier();
         Prefix cached = earlier == null ? null : prefixes.get(earlier);
         if (cached != null && cached.oracle().memory().setup().equals(program.setup())) {
@@ -123,7 +124,7 @@ final class CallJudge {
         if (trace.end() == Trace.End.PAUSED) {
             prefixes.put(trace, passed);
         }
-        return new Outcome(program, trace, passed.calls(), List.of(), null);
+        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), /* abandoned= */ null);
     }
 
     /** Returns the outcome if the judgement ends at this step, or null if the step has passed. */
@@ -148,18 +149,19 @@ final class CallJudge {
         try {
             return judgePageTables(step, passed.oracle().after(step, observations));
         } catch (Violation violation) {
-            return violated(step, violation);
+            return outcomeOfViolation(step, violation);
         }
     }
 
     /**
-     * Returns the outcome if the page tables or pages after a step are wrong. Otherwise records that it has passed, and
-     * returns null.
+     * Returns the outcome if the page tables or pages after a step are wrong. Otherwise records that the step has
+     * passed, and returns null.
      */
     private @Nullable Outcome judgePageTables(Step step, SyscallOracle oracle) {
         PageTables before = passed.tables();
         if (before != null) {
-            // The page tables before the step tell which invariants its reads have tested.
+            // Only for statistics: the page tables before the step tell which invariants the reads of the step have
+            // tested.
             before.count(step.first(), this::countCheck);
         }
         long[] descriptors = checksPageTables ? trace.pageTables(nextCall()) : null;
@@ -194,7 +196,8 @@ final class CallJudge {
     }
 
     /**
-     * Whether a fork in this step has failed. That ends its process, even while another thread is in an earlier call.
+     * Whether a fork in this step has failed. A failed fork ends the calling process, so an earlier call of the step,
+     * made by another thread, may have no result.
      */
     private boolean forkFailed(Step step) {
         for (int i = 0; i < step.calls().size(); i++) {
@@ -209,13 +212,14 @@ final class CallJudge {
     }
 
     /** Returns the outcome for an observation that the specification does not allow. */
-    private Outcome violated(Step step, Violation violation) {
+    private Outcome outcomeOfViolation(Step step, Violation violation) {
         Call call = step.calls().get(violation.call());
         int number = nextCall() + violation.call();
         String shortage = excusedByShortage(call, violation.mismatch());
         if (shortage != null) {
             return abandoned(shortage);
         }
+        // Some calls exist only to test a promise, that is, one documented guarantee of the kernel.
         Promise promise = Promise.testedBy(call);
         if (promise != null) {
             return failed(Failure.breaking(promise, violation, number));
@@ -230,7 +234,8 @@ final class CallJudge {
         if (mismatch.kind() != Violation.Kind.WRONG_RESULT || !SHORTAGES.contains(mismatch.found())) {
             return null;
         }
-        // Released kernels leak hugetlb reservations, so the pool can run out. The leak check reports that by itself.
+        // Released kernels leak hugetlb reservations, so the pool can run out. The leak check reports that bug
+        // separately.
         if (program.uses(Arg.HUGETLB) && call.type() == CallType.MMAP && mismatch.found() == ENOMEM) {
             return "the hugetlb pool ran out";
         }
@@ -240,7 +245,10 @@ final class CallJudge {
         return null;
     }
 
-    /** Returns the outcome for a call that never reported a result. Only the unexplained death of a process fails. */
+    /**
+     * Returns the outcome for a call that never reported a result. The run fails only if a process has died without an
+     * explanation. In all other cases it is abandoned.
+     */
     private Outcome judgeMissingResult() {
         // A wait status has the exit code in its second byte.
         boolean exitedAfterError = trace.waitStatus() == (Protocol.EXIT_AFTER_ERROR << Byte.SIZE);
@@ -260,7 +268,7 @@ final class CallJudge {
     }
 
     private Outcome failed(Failure failure) {
-        return new Outcome(program, trace, passed.calls(), List.of(failure), null);
+        return new Outcome(program, trace, passed.calls(), List.of(failure), /* abandoned= */ null);
     }
 
     /** After an error of the executor, the calls may not have done what the program says. */
@@ -270,6 +278,6 @@ final class CallJudge {
 
     /** The outcome of a run that neither passes nor fails. */
     private Outcome abandoned(String reason) {
-        return new Outcome(program, trace, passed.calls(), List.of(), reason);
+        return new Outcome(program, trace, passed.calls(), /* failures= */ List.of(), reason);
     }
 }

@@ -69,7 +69,7 @@ final class Crashes {
      */
     private static final Pattern PROVOKED = Pattern.compile(String.join(
             "|",
-            // Injected failures, and the allocations that fail by them or by raised watermarks.
+            // Injected failures, and allocations that fail because of an injected failure or of raised watermarks.
             "should_fail|fail_dump|, probability \\d",
             "warn_alloc|, mode:0x",
             "kmem_cache_create.* failed with error",
@@ -90,7 +90,10 @@ final class Crashes {
         return find(trace, trace.console(), call, symbolize);
     }
 
-    /** Returns the first crash in a trace or in console output that has begun before it, or null. */
+    /**
+     * Returns the first crash in a trace, or null. {@code console} replaces the console output of the trace, and may
+     * include earlier output.
+     */
     static @Nullable Failure find(Trace trace, String console, int call, Function<long[], String> symbolize) {
         Matcher report = REPORT.matcher(console);
         if (report.find()) {
@@ -120,8 +123,8 @@ final class Crashes {
     }
 
     /**
-     * Returns the classes of the two locks in a lockdep report, the wanted and the held one; empty for another report.
-     * They are sorted, since lockdep may see the two lock orders in either sequence.
+     * Returns the classes of the two locks in a lockdep report, the lock being acquired and the lock being held. Empty
+     * for any other report. They are sorted, since lockdep may see the two lock orders in either sequence.
      */
     private static String lockClasses(String report) {
         return LOCK_CLASS
@@ -136,8 +139,8 @@ final class Crashes {
     }
 
     /**
-     * Returns the failure for a stall. The trace has a sampled stack if the call spins, and else the sleeping task's
-     * stack as text.
+     * Returns the failure for a stall. If the call spins, {@code trace.stack()} is a sample of its stack. If the call
+     * sleeps, {@code trace.text()} has the stack of the sleeping task.
      */
     private static Failure stall(Trace trace, int call, Function<long[], String> symbolize) {
         boolean spins = trace.stack().length > 0;
@@ -154,7 +157,8 @@ final class Crashes {
     /** Returns the first stack dump that no program has provoked, or null. */
     private static @Nullable Failure stackDump(String console, int call) {
         for (Matcher dump = STACK_DUMP.matcher(console); dump.find(); ) {
-            if (!PROVOKED.matcher(dump.group(1) + dump.group(2)).find()) {
+            String reasonAndCaller = dump.group(1) + dump.group(2);
+            if (!PROVOKED.matcher(reasonAndCaller).find()) {
                 String subject = String.valueOf(dump.group(2));
                 return crash(Failure.Kind.STACK_DUMP, subject, call, "dump_stack() ran", dump.group());
             }
@@ -164,7 +168,7 @@ final class Crashes {
 
     /** Classifies a report by its headline. */
     private static Failure.Kind kind(String line) {
-        // The headline of a WARN names a function with its offset, unlike that of a lockdep warning.
+        // The headline of a WARN names a function with its offset, whereas the headline of a lockdep warning does not.
         if (line.matches("WARNING:.*\\+0x.*|.*because: VM_WARN.*")) {
             return Failure.Kind.WARNING;
         }
@@ -180,6 +184,7 @@ final class Crashes {
      */
     private static String subject(Failure.Kind kind, String line, String text) {
         if (kind != Failure.Kind.REPORT) {
+            // A WARN names its function first. For a BUG or an oops, the function is in the register dump.
             return firstFunction(kind == Failure.Kind.WARNING ? FUNCTION : PC, text);
         }
         return Headlines.subject(line);

@@ -16,8 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the failure across runs. The other components describe one occurrence. The <i>base</i> is the kernel without the
  * patch under test.
  *
- * @param subject the function that crashed, the leak counter (such as the objects of a slab cache) that has drifted, or
- *     the gist of another report; else empty
+ * @param subject for a crash, the function that crashed. For a leak, the name of the <i>leak counter</i>, a counter of
+ *     the kernel that keeps moving when the program is repeated. For another report, its gist. May be empty
  * @param call the call at which the failure showed, from 1; 0 if it showed before or after the calls
  * @param message one line that says what was found and what was expected
  * @param detail the kernel's report with its stack, or empty
@@ -25,7 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param amount how far each run moves a leak counter, in its unit and never negative; 0 for other failures
  * @param raceStacks the lines that say where the threads of the program's races switch; empty unless they were recorded
  * @param rule the name of the broken invariant or hardware rule, such as {@code NoStaleTranslation}; else empty
- * @param counterFile the path of the leak counter's file whose read has crashed, or null. It needs no quoting in C
+ * @param counterFile if the kernel crashed while a leak counter was read, the path of that counter's file; else null.
+ *     The path needs no quoting in C
  */
 public record Failure(
         Kind kind,
@@ -56,7 +57,7 @@ public record Failure(
             String detail,
             Violation.@Nullable Mismatch mismatch,
             long amount) {
-        this(kind, subject, call, message, detail, mismatch, amount, List.of(), "", null);
+        this(kind, subject, call, message, detail, mismatch, amount, /* raceStacks= */ List.of(), /* rule= */ "", /* counterFile= */ null);
     }
 
     /**
@@ -102,8 +103,8 @@ public record Failure(
         STAYS_CACHED(Source.OBSERVATION, "unmapped page not reclaimed"),
         NOT_MLOCKED(Source.OBSERVATION, "page not mlocked"),
         /**
-         * The patch has changed a behaviour, which the subject names. That fails a run only if the user has claimed
-         * that the patch changes none.
+         * The patch has changed a behaviour, which the subject names. That fails a run only if the user has stated that
+         * the patch changes no behaviour.
          */
         CHANGE(Source.BASE, "changed"),
         /** The patched kernel does worse than the base; see {@link Regression}. */
@@ -138,7 +139,7 @@ public record Failure(
             this.text = text;
         }
 
-        /** Whether a title of this kind can name a subject. That of a wrong value or PTE has none. */
+        /** Whether a title of this kind can name a subject. The title of a wrong value or a wrong PTE never does. */
         private boolean hasSubject() {
             return this == BROKEN_PROMISE || (source != Source.OBSERVATION && source != Source.PAGE_TABLES);
         }
@@ -171,13 +172,13 @@ public record Failure(
 
     /** A failure that may name a broken rule, and has no wrong value, amount, stacks of races or counter file. */
     private static Failure withRule(Kind kind, String subject, int call, String message, String detail, String rule) {
-        return new Failure(kind, subject, call, message, detail, null, 0, List.of(), rule, null);
+        return new Failure(kind, subject, call, message, detail, /* mismatch= */ null, /* amount= */ 0, /* raceStacks= */ List.of(), rule, /* counterFile= */ null);
     }
 
     /** The failure of a call that tests a promise. */
     static Failure breaking(Promise promise, Violation violation, int call) {
         String message = violation.getMessage() + ". The promise: " + promise.text();
-        return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, "", violation.mismatch(), 0);
+        return new Failure(Kind.BROKEN_PROMISE, promise.name(), call, message, /* detail= */ "", violation.mismatch(), /* amount= */ 0);
     }
 
     /**
@@ -185,7 +186,7 @@ public record Failure(
      */
     static Failure of(Violation violation, int call, String remark) {
         Kind kind = Kind.valueOf(violation.mismatch().kind().name());
-        return new Failure(kind, "", call, violation.getMessage() + remark, "", violation.mismatch(), 0);
+        return new Failure(kind, /* subject= */ "", call, violation.getMessage() + remark, /* detail= */ "", violation.mismatch(), /* amount= */ 0);
     }
 
     /**
@@ -233,20 +234,22 @@ public record Failure(
     /**
      * Whether this could be a security bug in a released kernel, so that its program must be kept private.
      *
-     * <p>A program that only loses its own data or tags is harmless, whereas any other wrong value may be another
-     * owner's. Failures that come from a comparison with the base are harmless too, since the released base passes.
+     * <p>A program that only loses its own data or tags is harmless, whereas any other wrong value may be data of
+     * another process. Failures that come from a comparison with the base are harmless too, since the released base
+     * passes.
      */
     public boolean sensitive() {
         boolean harmless = switch (kind) {
             case LOST_DATA, LOST_TAGS, WRONG_RESULT, BROKEN_PROMISE, CHANGE, REGRESSION -> true;
+            // A page that is merely not reclaimed or not mlocked is harmless as well.
             default -> PagingRules.isBroken(this);
         };
         return crashed() || !harmless;
     }
 
     /**
-     * Whether this counts as a failure only if the base does not have it. Confirming it then takes a run on both
-     * kernels.
+     * Whether this counts as a failure only if the base kernel does not fail in the same way. Confirming the failure
+     * then takes a run on both kernels.
      */
     public boolean isRelativeToBase() {
         return kind == Kind.REGRESSION || (PagingRules.isBroken(this) && !crashed());
@@ -254,7 +257,7 @@ public record Failure(
 
     /**
      * Whether the kernel has crashed, in a wide sense: it has printed a report such as a warning, or broken a TLB rule.
-     * Also true for a wrong value that such a crash has followed, since {@link #detail} then holds the report.
+     * Also true for a wrong value that was followed by a crash, since {@link #detail} then holds the report.
      */
     public boolean crashed() {
         return kind.source.inKernel() || !detail.isEmpty();
@@ -262,7 +265,7 @@ public record Failure(
 
     /** Returns a copy without a call number, for a crash that came while the leak check repeated the program. */
     Failure withoutCallNumber() {
-        return new Failure(kind, subject, 0, message, detail, null, amount, List.of(), rule, counterFile);
+        return new Failure(kind, subject, /* call= */ 0, message, detail, /* mismatch= */ null, amount, /* raceStacks= */ List.of(), rule, counterFile);
     }
 
     /**
@@ -271,17 +274,17 @@ public record Failure(
      */
     Failure whileReading(String path) {
         String text = message + WHILE_READING + path;
-        return new Failure(kind, subject, call, text, detail, mismatch, amount, List.of(), rule, plainPathOrNull(path));
+        return new Failure(kind, subject, call, text, detail, mismatch, amount, /* raceStacks= */ List.of(), rule, safePathOrNull(path));
     }
 
     /** Reads the {@link #counterFile} from the message in a counterexample file; null if it names none. */
     public static @Nullable String readCounterFile(String message) {
         int start = message.lastIndexOf(WHILE_READING);
-        return start < 0 ? null : plainPathOrNull(message.substring(start + WHILE_READING.length()));
+        return start < 0 ? null : safePathOrNull(message.substring(start + WHILE_READING.length()));
     }
 
     /** Returns a path only if it is absolute and needs no quoting in C. */
-    private static @Nullable String plainPathOrNull(String path) {
+    private static @Nullable String safePathOrNull(String path) {
         return path.matches("/[\\w/.-]+") ? path : null;
     }
 

@@ -61,7 +61,10 @@ public final class Setup {
 
     private final List<Apt.Fetched> fetched = new ArrayList<>();
 
-    /** Names this run's directory for apt. The apt of a killed run may still lock and write its own. */
+    /**
+     * The name of this run's own directory for apt. An apt process of a killed run may still be alive, and hold the
+     * lock of that run's directory.
+     */
     private final String aptSession = UUID.randomUUID().toString();
 
     /** Whether tools on PATH may be used. */
@@ -119,7 +122,7 @@ public final class Setup {
     public void run(List<String> kernels, @Nullable Path qemu) {
         List<KernelVersion> versions =
                 kernels.stream().map(KernelVersion::of).distinct().toList();
-        locked(() -> {
+        withLock(() -> {
             if (qemu != null) {
                 tryQemu(qemu.toAbsolutePath(), plugin());
                 Qemu.use(qemu.toAbsolutePath(), cache.qemuDirectory());
@@ -154,17 +157,19 @@ public final class Setup {
      * @throws SetupException if the kernel or a tool cannot be had
      */
     public Prepared prepare(List<String> kernel, @Nullable Path modules) {
-        return locked(() -> {
+        return withLock(() -> {
+            // anyBuild() is a cached binary, whichever compiler has built it.
             boolean mustCompileExecutor =
                     GuestProgram.executor(cache).anyBuild().isEmpty();
             requireNoneMissing(missingPrograms(mustCompileExecutor));
-            if (BuiltKernel.names(kernel)) {
+            boolean isUsersKernel = BuiltKernel.names(kernel);
+            if (isUsersKernel) {
                 KernelImage own =
                         new BuiltKernel(cache).at(kernel.stream().map(Path::of).toList(), modules);
                 return new Prepared(own, guestFor(own, DEFAULT_MEGABYTES));
             }
             KernelVersion version = KernelVersion.of(kernel.get(0));
-            // A fetched QEMU brings the xz that unpacks the modules.
+            // Get QEMU before the kernel: its download includes xz, which is needed to unpack the kernel's modules.
             workingQemu();
             KernelImage stock = kernel(version);
             return new Prepared(stock, guestFor(stock, DEFAULT_MEGABYTES));
@@ -178,7 +183,7 @@ public final class Setup {
      * @throws SetupException if QEMU, the plugin or the executor cannot be had
      */
     public VmConfig vm(KernelImage image, int megabytes) {
-        return locked(() -> guestFor(image, megabytes));
+        return withLock(() -> guestFor(image, megabytes));
     }
 
     /**
@@ -190,7 +195,7 @@ public final class Setup {
         if (!vm.host().sandbox().confines()) {
             withoutSandbox();
         }
-        return locked(() -> vm.on(workingQemu(), image, initramfs));
+        return withLock(() -> vm.on(workingQemu(), image, initramfs));
     }
 
     /**
@@ -199,16 +204,16 @@ public final class Setup {
      * @throws SetupException if no cross compiler or no sandbox works
      */
     public Toolchain toolchain() {
-        return locked(this::compiler);
+        return withLock(this::compiler);
     }
 
     /**
-     * Starts the archive of a user's program, with {@link Protocol#COMMAND_DISK}.
+     * Returns a new archive for the files of a user's program. It already holds {@link Protocol#COMMAND_DISK}.
      *
      * @throws SetupException if mke2fs fails
      */
     public Cpio programArchive() {
-        return locked(new GuestFiles(cache)::workDisk);
+        return withLock(new GuestFiles(cache)::workDisk);
     }
 
     /**
@@ -217,7 +222,7 @@ public final class Setup {
      * @throws SetupException if the download fails
      */
     public Path libc() {
-        return locked(() -> {
+        return withLock(() -> {
             Path directory = cache.root().resolve("libc");
             if (!Files.exists(directory) && Apt.available()) {
                 List<String> packages = List.of("libc6-dev", "libcap-dev", "libnuma-dev", "liburing-dev", "libstdc++6");
@@ -237,7 +242,7 @@ public final class Setup {
      * @throws SetupException if the version cannot be found, fetched or unpacked
      */
     public String sources(String version, Path tree, List<String> directories) {
-        return locked(() -> {
+        return withLock(() -> {
             KernelVersion.Offer offer = KernelVersion.of(version)
                     .offer(suite -> apt(suite, "arm64").named(Pattern.compile("linux-source-\\d.*")), log);
             String name = offer.offered().name();
@@ -248,7 +253,8 @@ public final class Setup {
                         new ArrayList<>(List.of("tar", "--strip-components=1", "-I" + cache.xz(), "-xf", archive));
                 directories.forEach(directory -> tar.add(name + "/" + directory));
                 new Subprocess(tar).in(to).run(root, Duration.ofMinutes(15)).orThrow(name + ": cannot be unpacked, ");
-                // Debian's packaging makes git ignore the whole tree. A partial tree has no such file.
+                // Debian appends rules to .gitignore that make git ignore the whole tree, so delete them. A failure is
+                // ignored, since a partial tree has no .gitignore.
                 new Subprocess("sed", "-i", "/^# Debian packaging/,$d", to + "/.gitignore")
                         .run(root, Duration.ofMinutes(1));
             });
@@ -262,7 +268,7 @@ public final class Setup {
      * @throws SetupException with all that the user must install
      */
     public void checkHost() {
-        requireNoneMissing(locked(this::missingForBuilds));
+        requireNoneMissing(withLock(this::missingForBuilds));
     }
 
     private List<String> missingForBuilds() {
@@ -272,7 +278,10 @@ public final class Setup {
         return missing;
     }
 
-    /** The programs that a guest needs, that are neither installed nor cached, and that cannot be fetched. */
+    /**
+     * The programs that the user must install before a guest can run. With apt, pagetwin fetches all except the C
+     * compiler of the host.
+     */
     private List<String> missingPrograms(boolean needsCrossCompiler) {
         List<String> missing = new ArrayList<>();
         if (!Apt.available()) {
@@ -307,7 +316,7 @@ public final class Setup {
         Path initramfs = new GuestFiles(cache).initramfs(init.file(), image.modules());
         ToolVersions versions = qemu.versions().withExecutorCompiler(init.compiler());
         return new VmConfig(
-                qemu.withVersions(versions), image.image(), initramfs, megabytes + roomForPmds(image.image()));
+                qemu.withVersions(versions), image.image(), initramfs, megabytes + extraMegabytesFor(image.image()));
     }
 
     private GuestProgram.Binary executor() {
@@ -335,7 +344,7 @@ public final class Setup {
     /**
      * Returns the extra megabytes that an image needs. With 16K pages a PMD maps 32 MB, and a program may hold twenty.
      */
-    private static int roomForPmds(Path image) {
+    private static int extraMegabytesFor(Path image) {
         try (InputStream in = Files.newInputStream(image)) {
             byte[] header = in.readNBytes(IMAGE_FLAGS + 1);
             boolean has16kPages =
@@ -346,7 +355,7 @@ public final class Setup {
         }
     }
 
-    private <T> T locked(Supplier<T> work) {
+    private <T> T withLock(Supplier<T> work) {
         try {
             return new SetupLock(cache, progress, stop).run(work);
         } finally {
@@ -389,9 +398,9 @@ public final class Setup {
     }
 
     /**
-     * Returns a working tool. The cached copy is tried if there is one, and otherwise those on PATH. If none passes its
-     * trial, the tool is fetched. The cached copy comes first because it exists only if the user chose it, or if those
-     * on PATH have failed before.
+     * Returns a working tool. The candidates are the cached copy if it exists, and otherwise the programs on PATH. If
+     * no candidate passes its trial, the tool is fetched. A cached copy is preferred because it exists only if the user
+     * chose it, or if the programs on PATH have failed before.
      *
      * @param name the tool's name in the log
      * @param trial tests a candidate, and throws {@link SetupException} if it does not work
@@ -453,17 +462,21 @@ public final class Setup {
         }
     }
 
-    /** A sandbox in which this program runs. {@code bundle} is the directory that it is in if it was fetched. */
+    /**
+     * Returns a sandbox that can see the files that this program needs. A fetched program needs only its directory
+     * {@code bundle}. Any other program, or a link to one, needs files of the host.
+     */
     private Sandbox sandboxFor(Path program, Path bundle) {
         return program.startsWith(bundle) && !Files.isSymbolicLink(program)
                 ? sandbox().reading(bundle)
                 : sandbox().running(program);
     }
 
-    /** A QEMU that has passed its trial, and the sandbox in which it did. */
+    /** Returns a QEMU that has passed its trial, together with its sandbox. */
     private VmHost workingQemu() {
         if (host == null) {
-            // Get the sandbox and the plugin first. If that failed within QEMU's trial, another QEMU would be fetched.
+            // Get the sandbox and the plugin first. If one of them failed during QEMU's trial, QEMU would get the
+            // blame, and another QEMU would be fetched in vain.
             sandbox();
             GuestProgram.Binary plugin = plugin();
             host = findOrFetch(
@@ -487,6 +500,7 @@ public final class Setup {
 
     private Toolchain compiler() {
         if (toolchain == null) {
+            // As for QEMU, get the sandbox first, so that its failure is not blamed on the compiler.
             sandbox();
             Path directory = cache.compilerDirectory();
             Toolchain gnu = findOrFetch(
@@ -505,6 +519,7 @@ public final class Setup {
         String asked = wanted.version() + wanted.pages();
         for (KernelImage image : cache.kernels()) {
             Path directory = cache.directoryOf(image.name());
+            // A kernel that was fetched as "newest" has a marker file of that name in its directory.
             if (image.name().equals(asked) || Files.exists(directory.resolve(asked))) {
                 if (Checksums.intact(directory)) {
                     return image;
@@ -524,7 +539,7 @@ public final class Setup {
         reportFetched("kernel " + name, apt.installExactly(parts, cache.directoryOf(name), (root, to) -> {
             KernelPackages.keep(cache, root, image.name().substring("linux-image-".length()), to);
             Checksums.record(to);
-            // Records which version "newest" is, for offline runs.
+            // This marker file lets a later run find the kernel that "newest" stood for, even offline.
             Files.createFile(to.resolve(asked));
         }));
         return cache.kernel(name);

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
  */
 public final class BootParameters {
     /**
-     * The slab caches that a leak check leaves out, because a correct kernel keeps their objects: until memory is
-     * short, until a lazy purge, or in pools of its own. A final star matches any text.
+     * The slab caches that a leak check leaves out, because a correct kernel does not free their objects at once. It
+     * keeps them until memory is short or until a lazy purge, or holds them in a pool. A final star matches any text.
      *
      * <p>All other caches get red zones. That turns their per-CPU caches off, so their objects are counted exactly.
      */
@@ -84,7 +84,7 @@ public final class BootParameters {
     static String of(VmConfig guest) {
         String given = guest.parameters();
         List<String> words = new ArrayList<>(ALWAYS);
-        // The kernel combines two values of these keys, so ours are left out if the guest has its own.
+        // The kernel combines two values of these keys, so the default is left out if the guest has its own value.
         if (!given.contains(CGROUP_MEMORY)) {
             words.add(CGROUP_MEMORY + "nokmem");
         }
@@ -94,6 +94,7 @@ public final class BootParameters {
         int visibleMegabytes = Protocol.NODES * guest.megabytes() - DEVICE_MEGABYTES;
         words.add("mem=" + visibleMegabytes + "M");
         words.add("device_megabyte=" + (VmConfig.RAM_BASE_MEGABYTES + visibleMegabytes));
+        // NO_FAST_PATHS is an option for pagetwin itself, so the kernel does not get it.
         words.add(given.replaceAll(" ?" + VmConfig.NO_FAST_PATHS, ""));
         return String.join(" ", words);
     }
@@ -109,7 +110,8 @@ public final class BootParameters {
 
     /** The parameters that charge kernel memory to cgroups, each followed by a space. */
     static String forKmemAccounting(int nodeMegabytes) {
-        // Poisoning free pages makes a THP several times as costly, so the guest that is slower anyway does it.
+        // Poisoning free pages makes a THP several times as costly, so it is turned on only in the guest with kernel
+        // memory accounting, which is slower anyway.
         String poison = nodeMegabytes <= MAX_POISONED_MEGABYTES ? PAGE_POISON + " " : "";
         return CGROUP_MEMORY + " " + poison;
     }

@@ -16,7 +16,10 @@ import java.util.stream.IntStream;
 public record Code(int[] bounds) {
     public static final Code NONE = new Code(new int[0]);
 
-    /** Merges ranges, each with its start in the upper half and its end in the lower. The array is sorted in place. */
+    /**
+     * Merges ranges into a set. Each range has its start in the upper 32 bits, and its end in the lower 32. The array
+     * is sorted in place.
+     */
     static Code of(long[] ranges) {
         Arrays.sort(ranges);
         int[] bounds = new int[2 * ranges.length];
@@ -24,7 +27,8 @@ public record Code(int[] bounds) {
         for (long range : ranges) {
             int start = (int) (range >>> Integer.SIZE);
             int end = (int) range;
-            if (count > 0 && start <= bounds[count - 1]) {
+            boolean extendsLastRun = count > 0 && start <= bounds[count - 1];
+            if (extendsLastRun) {
                 bounds[count - 1] = Math.max(bounds[count - 1], end);
             } else if (start < end) {
                 bounds[count++] = start;
@@ -54,14 +58,15 @@ public record Code(int[] bounds) {
         int[] intersection = new int[8];
         int count = 0;
         for (int j = 0; j < other.bounds.length; j += 2) {
-            for (int i = firstRunEndingAfter(other.bounds[j]);
-                    i < bounds.length && bounds[i] < other.bounds[j + 1];
-                    i += 2) {
+            int otherStart = other.bounds[j];
+            int otherEnd = other.bounds[j + 1];
+            // Visits each run of this set that overlaps the other run.
+            for (int i = firstRunEndingAfter(otherStart); i < bounds.length && bounds[i] < otherEnd; i += 2) {
                 if (count == intersection.length) {
                     intersection = Arrays.copyOf(intersection, 2 * count);
                 }
-                intersection[count++] = Math.max(bounds[i], other.bounds[j]);
-                intersection[count++] = Math.min(bounds[i + 1], other.bounds[j + 1]);
+                intersection[count++] = Math.max(bounds[i], otherStart);
+                intersection[count++] = Math.min(bounds[i + 1], otherEnd);
             }
         }
         return new Code(Arrays.copyOf(intersection, count));
@@ -70,11 +75,13 @@ public record Code(int[] bounds) {
     /** Returns the index in {@code bounds} of the start of the first run that has this instruction or a later one. */
     private int firstRunEndingAfter(int instruction) {
         int found = Arrays.binarySearch(bounds, instruction);
+        // The index of the first bound above the instruction. A failed search returns -(insertion point) - 1.
         int nextBound = found < 0 ? -found - 1 : found + 1;
+        // Runs start at even indices.
         return nextBound - nextBound % 2;
     }
 
-    /** Adds these instructions to a set, and returns whether one was new there. */
+    /** Adds these instructions to a set, and returns whether the set has grown. */
     public boolean addTo(BitSet known) {
         boolean added = false;
         for (int i = 0; i < bounds.length; i += 2) {
@@ -99,6 +106,7 @@ public record Code(int[] bounds) {
 
     /** A hash that identifies the path taken through the kernel. Only the empty set has the hash 0. */
     public int path() {
+        // Setting the lowest bit keeps the hash from being 0.
         return isEmpty() ? 0 : Arrays.hashCode(bounds) << 1 | 1;
     }
 }

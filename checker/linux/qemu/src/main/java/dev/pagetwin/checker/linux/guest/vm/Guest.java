@@ -29,7 +29,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 final class Guest implements AutoCloseable {
     /**
      * The thread that starts every QEMU, and never ends. A sandbox is killed when the thread that started it ends, and
-     * a {@link VmPool} keeps a VM longer than the thread of a search lives.
+     * a VM in a {@link VmPool} outlives the search thread that asked for it.
      */
     private static final Executor STARTER = Executors.newSingleThreadExecutor(task -> {
         Thread thread = new Thread(task, "qemu-starter");
@@ -37,10 +37,13 @@ final class Guest implements AutoCloseable {
         return thread;
     });
 
-    /** Stalls are counted in guest instructions. This wall-clock limit is only for a QEMU that has stopped running. */
+    /**
+     * The wall-clock limit for an answer. It only catches a QEMU that has stopped running. The plugin detects a stalled
+     * kernel earlier, by counting instructions.
+     */
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(5);
 
-    /** The same limit for a boot, which may run for several times as many instructions as a call. */
+    /** The wall-clock limit for a boot, which may run for several times as many instructions as a call. */
     private static final Duration BOOT_TIMEOUT = ANSWER_TIMEOUT.multipliedBy(6);
 
     private static final int MAX_MESSAGE_BYTES = 1 << 24;
@@ -126,8 +129,9 @@ final class Guest implements AutoCloseable {
         byte[] request = Protocol.request(Protocol.Request.RESTORE, snapshot.ordinal());
         if (halted) {
             halted = false;
-            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any. So the
-            // snapshot is restored twice. The second restore then starts from the same CPU as in a run without a crash.
+            // Which CPU QEMU runs next depends on the CPU that it ran last, and after a crash that may be any CPU. So
+            // the snapshot is restored twice. The second restore then starts from the same CPU as in a run without a
+            // crash.
             send(request);
         }
         send(request);
@@ -135,6 +139,7 @@ final class Guest implements AutoCloseable {
 
     /** Installs hooks for the next exchange. */
     void install(Hooks hooks) {
+        // hooks.stopped() is the callback for a guest that has stopped at a hook.
         onWaitForGdb = hooks.stopped();
         send(Protocol.hooks(hooks));
     }
@@ -148,6 +153,7 @@ final class Guest implements AutoCloseable {
             qemu.getOutputStream().write(request);
             qemu.getOutputStream().flush();
         } catch (IOException e) {
+            // QEMU has closed the pipe, so it is exiting.
             qemu.onExit().join();
         }
     }
@@ -180,14 +186,15 @@ final class Guest implements AutoCloseable {
         return trace;
     }
 
-    /** Reads messages into the trace, up to the one that ends the request. */
+    /** Reads messages into the trace, until a message ends the request. {@code answered} turns the watchdog off. */
     private void receive(Trace trace, CompletableFuture<Boolean> answered) throws IOException {
         Protocol.Message type;
         do {
             ByteBuffer header = readBytes(3 * Integer.BYTES); // type, call and size of the payload
             type = MESSAGES[header.getInt()];
             int call = header.getInt();
-            ByteBuffer payload = readBytes(Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES));
+            int payloadBytes = Objects.checkIndex(header.getInt(), MAX_MESSAGE_BYTES);
+            ByteBuffer payload = readBytes(payloadBytes);
             switch (type) {
                 case READY -> pageSize = payload.getInt();
                 case LACKING ->
@@ -201,6 +208,7 @@ final class Guest implements AutoCloseable {
             }
             halted = type == Protocol.Message.STALL || type == Protocol.Message.RESET;
         } while (!halted && type != Protocol.Message.READY && type != Protocol.Message.STEP);
+        // console.next() returns what the kernel has printed during this request.
         trace.finish(trace.end(), console.next());
         if (type == Protocol.Message.RESET && !trace.console().contains("Kernel panic")) {
             close();
@@ -219,7 +227,8 @@ final class Guest implements AutoCloseable {
         int code = qemu.onExit().join().exitValue();
         String text = console.next();
         close();
-        if (!answered.getNow(true)) {
+        boolean timedOut = !answered.getNow(/* valueIfAbsent= */ true);
+        if (timedOut) {
             return new GuestException("QEMU did not answer for " + limit.toMinutes() + " minutes");
         }
         String ending = code > KILLED_BY_SIGNAL

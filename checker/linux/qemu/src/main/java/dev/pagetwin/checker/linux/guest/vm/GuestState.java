@@ -7,8 +7,9 @@ import java.util.function.Function;
 
 /**
  * An excerpt of the kernel's memory state after a call, which the plugin's {@code state.c} reads from the kernel's data
- * structures. It has the page frames and swap slots that the first and last page of the call's range used before and
- * after the call, and every page table entry that refers to one of those.
+ * structures. The excerpt starts from the first and the last page of the call's range. It has each page frame and swap
+ * slot that these two pages used before or after the call. It also has every page table entry that refers to one of
+ * these frames or slots.
  */
 public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> mappings) {
     /** The value of a {@code slot} field that names no swap entry. */
@@ -34,6 +35,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         FREE,
         /** The slot has no swap entry, and is in the swap cache or in the swap slot cache. */
         CACHED,
+        /** Swap entries refer to the slot. */
         COUNTED,
         SHMEM
     }
@@ -46,7 +48,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
      */
     public record Frame(long pfn, long flags, long mapcount, long references, long slot) {
         public boolean is(Flag flag) {
-            return (flags >> flag.ordinal() & 1) != 0;
+            return (flags & (1L << flag.ordinal())) != 0;
         }
     }
 
@@ -60,7 +62,9 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
     public record Slot(long entry, Use use, long count, boolean savedTags) {
         /** Formats a swap entry as its device and offset, such as {@code 0:12}. */
         public static String name(long entry) {
-            return (entry >> OFFSET_BITS) + ":" + (entry & (1L << OFFSET_BITS) - 1);
+            long device = entry >> OFFSET_BITS;
+            long offset = entry & ((1L << OFFSET_BITS) - 1);
+            return device + ":" + offset;
         }
     }
 
@@ -74,6 +78,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
      */
     public record Mapping(
             int process, long address, long descriptor, long pfn, long slot, boolean exclusive, int blockFolios) {
+        /** Whether this is part of a PMD mapping, whose descriptor has the type "block". */
         public boolean pmd() {
             return blockFolios > 0 && (descriptor & MmuTrace.PAGE_OR_TABLE) == 0;
         }
@@ -111,6 +116,7 @@ public record GuestState(List<Frame> frames, List<Slot> slots, List<Mapping> map
         return new Mapping(process, address, descriptor, pfn, slot, exclusive, blockFolios);
     }
 
+    /** Reads a 64-bit count, followed by that many elements. */
     private static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
         List<T> list = new ArrayList<>();
         for (long left = in.getLong(); left > 0; left--) {

@@ -15,12 +15,14 @@ import java.util.stream.Stream;
  * constants, each under a name such as {@code TASK_MM}. A build finds them with {@code layout.c}.
  *
  * <p>The plugin needs them to read pages and swap slots ({@link GuestState}) and to record a {@link Footprint}.
- * Whatever needs a missing value is not read. {@link #argument} passes the values to the plugin.
+ * If a value is missing, the plugin skips the data for which it would need that value. {@link #argument} passes the
+ * values to the plugin.
  */
 public record Layout(Map<String, Long> values) {
     /** The empty layout of a kernel that pagetwin has not built. */
     public static final Layout NONE = new Layout(Map.of());
 
+    /** A name (group 1), followed by a hexadecimal address (group 2) or a decimal number (group 3). */
     private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (?:0x(\\p{XDigit}{16})|(-?\\d{1,18}))$");
 
     /** The values that tell task context from interrupts, and private memory from shared. */
@@ -28,15 +30,15 @@ public record Layout(Map<String, Long> values) {
             "PREEMPT_COUNT", "INTERRUPT_MASK", "TASK_BYTES", "STACK_BYTES", "__PER_CPU_START", "PCPU_UNIT_SIZE");
 
     /**
-     * A function that the page allocator calls. Without it, a frame that is freed too early shows only if it is also
-     * filled.
+     * A function that the page allocator calls, through which the plugin sees frames being freed. Without this hook,
+     * the plugin notices a frame that was freed too early only if the frame is also overwritten.
      */
     private static final String ALLOCATOR_HOOK = "__PAGE_TABLE_CHECK_ZERO";
 
     /** A mask of page flags; 0 without {@code CONFIG_MEMORY_FAILURE}. */
     private static final String POISON = "POISON_MASK";
 
-    /** The parts of the kernel's state that the plugin can read. Each part needs those before it. */
+    /** The parts of the kernel's state that the plugin can read. Each part also needs all earlier parts. */
     public enum Part {
         PAGES("INIT_TASK TASK_LIST TASK_MM TASK_STATE TASK_FLAGS TASK_NAME TASK_WAITS KERNEL_THREAD MM_PGD"
                 + " PRESENT_INVALID SPECIAL MEMSTART_ADDR VMEMMAP PAGE_BYTES PAGE_HEAD PAGE_MAPCOUNT FOLIO_REFCOUNT"
@@ -76,7 +78,10 @@ public record Layout(Map<String, Long> values) {
         return new Layout(values);
     }
 
-    /** The names whose absence keeps a part from being read. Of alternatives, the most complete one counts. */
+    /**
+     * The missing names that prevent the plugin from reading a part. Where a part has alternative groups of names, the
+     * group with the fewest missing names counts.
+     */
     public List<String> missing(Part part) {
         List<String> missing = new ArrayList<>();
         for (Part needed : List.of(Part.values()).subList(0, part.ordinal() + 1)) {
@@ -90,7 +95,7 @@ public record Layout(Map<String, Long> values) {
         return missing;
     }
 
-    /** The names that keep a {@link Footprint} from being recorded. */
+    /** The missing names that prevent the plugin from recording a {@link Footprint}. */
     public List<String> missingForFootprints() {
         return missing(CONTEXTS);
     }

@@ -83,7 +83,7 @@ public final class MmuTrace {
      * @param call the next call that returned, or 0 if none did
      * @param stack the instruction, the link register and return addresses; empty for a barrier or a return
      * @param pageSize in bytes
-     * @param bbmLevel the level of FEAT_BBM that the CPU reports
+     * @param bbmLevel the level of FEAT_BBM that the CPU reports, which says how far it relaxes break-before-make
      */
     public record Origin(int call, long[] stack, int pageSize, int bbmLevel) {}
 
@@ -122,6 +122,7 @@ public final class MmuTrace {
 
     /** Returns where the event with this index in {@link #events} comes from. */
     public Origin origin(int index) {
+        // The event is in the last message that starts at or before it.
         Message message = messages.stream()
                 .filter(candidate -> candidate.firstEvent <= index)
                 .reduce((earlier, later) -> later)
@@ -131,7 +132,9 @@ public final class MmuTrace {
                 .mapToLong(i -> message.bytes.getLong(at + STACK_OFFSET + i * Long.BYTES))
                 .takeWhile(address -> address < 0) // kernel addresses have the top bit set
                 .toArray();
-        return new Origin(Math.max(0, message.call), stack, 1 << message.bytes.get(at + PAGE_BITS_OFFSET), bbmLevel());
+        int pageSize = 1 << message.bytes.get(at + PAGE_BITS_OFFSET);
+        int call = Math.max(0, message.call); // Protocol.NO_CALL is negative
+        return new Origin(call, stack, pageSize, bbmLevel());
     }
 
     /**
@@ -157,10 +160,14 @@ public final class MmuTrace {
                         atomic,
                         bytes.get(at + CPUS_OFFSET),
                         thread);
+            // "now != 0" says that the new invalid entry is not empty.
             case PLACEHOLDER -> new MmuEvent.Placeholder(entry(asid, page, pageBits, shift), now != 0, thread);
+            // For a TLBI and a DSB, "was" is the instruction, and "now" is its operand.
             case TLBI -> tlbi((int) was, now, pageBits, cpu);
             case DSB -> dsb((int) was, cpu);
+            // "now" is the length in bytes, and "atomic" says whether reads are revoked too.
             case REVOKE -> new MmuEvent.Revoking(asid, page, page + pagesRoundedUp(now, pageBits), atomic, thread);
+            // "now" is 0 if the call has succeeded.
             case RETURN -> new MmuEvent.Returned(asid, thread, now == 0);
             case ORDER -> new MmuEvent.Ordered();
             case CLEAN_FOLIO -> new MmuEvent.CleanFolio(page, thread);
@@ -168,6 +175,7 @@ public final class MmuTrace {
             case END -> new MmuEvent.Ended(asid);
             case IDLE -> new MmuEvent.Idle();
             case FILL -> new MmuEvent.Filled(page, thread);
+            // "now" is the order of the block of frames.
             case RECYCLE -> new MmuEvent.Recycled(page, 1L << now);
             case TAG_FILL -> new MmuEvent.TagsFilled(page, atomic, thread);
         };
@@ -178,7 +186,10 @@ public final class MmuTrace {
         return new MmuEvent.Entry(asid, page, pages, ContpteRule.blockSize(pageBits, shift));
     }
 
-    /** A PTE, or a PMD mapping as if it were one. Null for an invalid one. {@code pageSize} is in bytes. */
+    /**
+     * Decodes a PTE, or decodes a PMD mapping as if it were a PTE. Returns null for an invalid entry. {@code pageSize}
+     * is in bytes.
+     */
     public static @Nullable Descriptor leaf(long bits, int pageSize) {
         int pageBits = Integer.numberOfTrailingZeros(pageSize);
         return descriptor(bits | PAGE_OR_TABLE, pageBits, pageBits);
@@ -191,16 +202,18 @@ public final class MmuTrace {
      */
     static @Nullable Descriptor descriptor(long bits, int pageBits, int shift) {
         long frame = field(bits, pageBits, ADDRESS_BITS - pageBits);
-        boolean leaf = shift == pageBits;
+        boolean lastLevel = shift == pageBits;
         boolean block = (bits & PAGE_OR_TABLE) == 0;
-        boolean blockNotAllowed = leaf || shift > MAX_BLOCK_BITS;
+        boolean blockNotAllowed = lastLevel || shift > MAX_BLOCK_BITS;
         if (!bit(bits, VALID_BIT) || (block && blockNotAllowed)) {
             return null;
         }
-        if (!leaf && !block) {
+        if (!lastLevel && !block) {
             return Descriptor.ofTable(frame);
         }
-        long memoryType = field(bits, 2, 3);
+        long memoryType = field(bits, /* lowest= */ 2, /* width= */ 3);
+        // With hardware dirty tracking, a clean writable page is read-only with DBM set. The first write clears the
+        // read-only bit.
         boolean dirty = !bit(bits, READ_ONLY_BIT);
         boolean tagged = memoryType == TAGGED_MEMORY_TYPE;
         boolean executable = !bit(bits, UXN_BIT);
@@ -234,9 +247,9 @@ public final class MmuTrace {
         long op2 = field(instruction, 5, 3);
         boolean range = crm == 2 || crm == 5 || crm == 6;
         boolean local = crm >= 6;
-        boolean everyAsid = op2 == 0 || op2 % 4 == 3;
-        boolean everyAddress = op2 % 2 == 0;
-        boolean lastLevelOnly = op2 >= 4;
+        boolean everyAsid = op2 == 0 || op2 == 3 || op2 == 7; // VMALLE1, VAAE1, VAALE1
+        boolean everyAddress = op2 % 2 == 0; // VMALLE1, ASIDE1
+        boolean lastLevelOnly = op2 >= 4; // VALE1, VAALE1
         int asid = everyAsid ? Invalidated.ANY : (int) (operand >>> ADDRESS_BITS);
         if (everyAddress) {
             return new Invalidated(asid, 0, Long.MAX_VALUE, Invalidated.ANY, /* lastLevel= */ false, local, cpu);
@@ -263,16 +276,19 @@ public final class MmuTrace {
             long num = field(operand, 39, 5);
             long scale = field(operand, 44, 2);
             long granule = field(operand, 46, 2);
+            // The architecture's formula for the length of a range: (NUM + 1) * 2^(5 * SCALE + 1).
             long pages = (num + 1) << (5 * scale + 1);
             return new TlbiOperand(first, pageBitsOf(granule) == pageBits ? first + pages : 0, level);
         }
 
         static TlbiOperand ofAddress(long operand, int pageBits) {
+            // The operand gives the address in units of 4K, whatever the page size.
             long page = field(operand, 0, 44) >> (pageBits - SHIFT_4K);
             long level = field(operand, 44, 2);
             long granule = field(operand, 46, 2);
             if (granule == 0) {
-                return new TlbiOperand(page, page + 1, 0);
+                // The instruction has no hint of page size or level.
+                return new TlbiOperand(page, page + 1, /* level= */ 0);
             }
             return new TlbiOperand(page, pageBitsOf(granule) == pageBits ? page + 1 : 0, level);
         }
@@ -284,7 +300,8 @@ public final class MmuTrace {
 
         /** Returns the pages that an entry of the hinted level maps. */
         long hintedPages(int pageBits) {
-            return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * (pageBits - DESCRIPTOR_SHIFT));
+            int bitsPerLevel = pageBits - DESCRIPTOR_SHIFT;
+            return level == 0 ? Invalidated.ANY : 1L << ((LAST_LEVEL - level) * bitsPerLevel);
         }
     }
 
@@ -296,9 +313,11 @@ public final class MmuTrace {
     }
 
     private static long pagesRoundedUp(long bytes, int pageBits) {
+        // A shift rounds down, so shifting the negated value rounds up.
         return -(-bytes >> pageBits);
     }
 
+    /** Extracts {@code width} bits, starting at bit {@code lowest}. */
     private static long field(long bits, int lowest, int width) {
         return (bits >>> lowest) & ((1L << width) - 1);
     }

@@ -54,8 +54,8 @@ public final class Protocol {
     public static final String KERNEL_PAGE_TABLES = "/plugin/kernel_page_tables";
 
     /**
-     * Coverage reports the outcome of a branch that the patch has changed as a {@code struct block} at that branch,
-     * with one of these two values as its count.
+     * Two special values for the {@code count} of a {@code struct block} in a coverage message. They mean that the
+     * block stands for a branch that the patch has changed, and tell which way the branch went.
      */
     static final int BRANCH_NOT_TAKEN = 1 << 16;
 
@@ -180,7 +180,7 @@ public final class Protocol {
         HOOKS
     }
 
-    /** The two snapshots that the plugin keeps: the state after boot, and the one of {@link Vm#save}. */
+    /** The two snapshots that the plugin keeps: the state after boot, and the state that {@link Vm#save} has saved. */
     enum Snapshot {
         INITIAL,
         POINT
@@ -198,7 +198,10 @@ public final class Protocol {
         FETCH_SETTING,
         /** The kernel has refused a setting. */
         REFUSED_SETTING,
-        /** The executor is between two steps. Java gets this message only if the program pauses there. */
+        /**
+         * The executor is between two steps. A step is one call, together with any calls that race with it. Java gets
+         * this message only if the program pauses there.
+         */
         STEP,
         /** The executor asks the plugin for a call of the program. */
         FETCH,
@@ -284,6 +287,7 @@ public final class Protocol {
         UNLOCK,
         /** Frames went to or came from the page allocator. {@code now} has their order. */
         RECYCLE,
+        /** An address space has ended. */
         END
     }
 
@@ -307,7 +311,7 @@ public final class Protocol {
 
     /** Encodes a request that has no calls and no path. */
     static byte[] request(Request type, int argument) {
-        return request(type, 0, /* races= */ false, /* profile= */ false, argument, "")
+        return request(type, /* calls= */ 0, /* races= */ false, /* profile= */ false, argument, /* path= */ "")
                 .array();
     }
 
@@ -323,7 +327,7 @@ public final class Protocol {
 
     /** Encodes the request to read a file of the guest. */
     static byte[] read(String path) {
-        return request(Request.READ, 0, /* races= */ false, /* profile= */ false, 0, path)
+        return request(Request.READ, /* calls= */ 0, /* races= */ false, /* profile= */ false, /* argument= */ 0, path)
                 .array();
     }
 
@@ -333,7 +337,8 @@ public final class Protocol {
         int done = 0;
         do {
             int size = Math.min(content.length - done, MAX_CALLS * CALL_BYTES);
-            // The bytes travel in the space of calls, so their size is rounded up to whole calls.
+            // The bytes are sent in the place where other requests have their calls, so their size is rounded up to
+            // whole calls.
             int calls = (size + CALL_BYTES - 1) / CALL_BYTES;
             requests.add(request(Request.WRITE, calls, /* races= */ false, /* profile= */ false, size, path)
                     .put(content, done, size)
@@ -354,7 +359,8 @@ public final class Protocol {
             throw new GuestException(
                     "found " + program.calls().size() + " calls, the executor takes fewer than " + MAX_CALLS);
         }
-        ByteBuffer bytes = request(Request.RUN, 1 + program.calls().size(), program.uses(Arg.RACE), profile, pause, "");
+        int callsWithSetup = 1 + program.calls().size();
+        ByteBuffer bytes = request(Request.RUN, callsWithSetup, program.uses(Arg.RACE), profile, pause, /* path= */ "");
         put(bytes, program.setup());
         program.calls().forEach(call -> put(bytes, call));
         return bytes.array();

@@ -80,6 +80,7 @@ final class ProtocolHeader {
                         "COPIED = " + Content.COPIED,
                         "NOISE = " + Content.NOISE,
                         "CALL_TYPES = " + CallType.values().length,
+                        // The index of the first type of call that does not change what a program can read.
                         "FIRST_INVISIBLE_CALL = "
                                 + Stream.of(CallType.values())
                                         .takeWhile(type -> !type.invisible())

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 final class QemuVm implements Vm {
     /**
-     * The empty program, which warms the kernel up. A bug that shows during the warm-up has no counterexample, so it
-     * runs as little of the kernel as it can.
+     * The empty program, which warms the kernel up. A bug that shows during the warm-up has no counterexample, so the
+     * warm-up runs as little of the kernel as it can.
      */
     private static final Program EMPTY = new Program(Call.of(CallType.SETUP), List.of());
 
@@ -52,7 +52,7 @@ final class QemuVm implements Vm {
      */
     private record Sample(String completion, long runInstructions, long settleInstructions, Trace.End end) {}
 
-    private static final State INITIAL = new State(null, new byte[0], null);
+    private static final State INITIAL = new State(/* before= */ null, new byte[0], /* pause= */ null);
 
     private final VmConfig config;
     /** Why this VM must boot again to return to a state; null if snapshots work. */
@@ -73,13 +73,15 @@ final class QemuVm implements Vm {
     /** Boots, and tests the snapshots. */
     static QemuVm boot(VmConfig config) {
         Guest guest = initialState(config);
+        // What this QEMU lacks for snapshots, or null if it can take them.
         String lacking = guest.lacking();
         if (lacking != null) {
             return new QemuVm(config, guest, "QEMU lacks " + lacking + "; also, only 8 MB of free pages hold tags");
         }
+        // A kernel that has crashed during its boot cannot be tested. The caller sees the crash in the boot trace.
         String failure = guest.alive() ? testSnapshots(config, guest) : null;
         if (failure == null) {
-            return new QemuVm(config, guest, null);
+            return new QemuVm(config, guest, /* slowBecause= */ null);
         }
         guest.close();
         return new QemuVm(config, initialState(config), "QEMU's snapshots failed their test: " + failure);
@@ -92,7 +94,8 @@ final class QemuVm implements Vm {
     static Guest initialState(VmConfig config) {
         Guest guest = Guest.boot(config);
         // Without snapshots, the executor itself has to put stale tags on free pages.
-        int withTags = guest.lacking() == null ? 0 : 1;
+        boolean canTakeSnapshots = guest.lacking() == null;
+        int withTags = canTakeSnapshots ? 0 : 1;
         for (byte[] request : List.of(
                 Protocol.run(EMPTY, /* profile= */ false, Protocol.NO_CALL),
                 Protocol.request(Request.SETTLE, 0),
@@ -108,13 +111,17 @@ final class QemuVm implements Vm {
     private static @Nullable String testSnapshots(VmConfig config, Guest guest) {
         try {
             guest.send(Protocol.request(Request.SAVE, Snapshot.INITIAL.ordinal()));
-            QemuVm vm = new QemuVm(config, guest, null);
+            QemuVm vm = new QemuVm(config, guest, /* slowBecause= */ null);
             return vm.sample().equals(vm.sample()) ? null : "two runs from one snapshot differ";
         } catch (GuestException e) {
             return String.valueOf(e.getMessage());
         }
     }
 
+    private boolean hasSnapshots() {
+        return slowBecause == null;
+    }
+    
     /** Runs the warm-up program, and returns to the initial state. */
     private Sample sample() {
         Trace run = run(EMPTY, /* profile= */ false);
@@ -141,7 +148,8 @@ final class QemuVm implements Vm {
 
     @Override
     public void save() {
-        if (slowBecause == null && state != savedState && state != INITIAL) {
+        // The initial state and the saved state already have snapshots.
+        if (hasSnapshots() && state != savedState && state != INITIAL) {
             guest.send(Protocol.request(Request.SAVE, Snapshot.POINT.ordinal()));
         }
         savedState = state;
@@ -153,7 +161,7 @@ final class QemuVm implements Vm {
             return;
         }
         state = savedState;
-        if (slowBecause == null) {
+        if (hasSnapshots()) {
             guest.restore(savedState == INITIAL ? Snapshot.INITIAL : Snapshot.POINT);
             return;
         }
@@ -204,7 +212,7 @@ final class QemuVm implements Vm {
 
     /**
      * Whether a step ends after this many calls, so that the program can pause there. A step is one call together with
-     * the calls that race with it, whose number is its argument {@link Arg#RACE}.
+     * the calls that race with it. The first call's argument {@link Arg#RACE} says how many racing calls follow.
      */
     private static boolean endsStep(Program program, int calls) {
         int end = 0;
@@ -214,7 +222,10 @@ final class QemuVm implements Vm {
         return end == calls;
     }
 
-    /** The trace to which a run of the program adds: an empty one, or a copy of that of the paused program. */
+    /**
+     * The trace to which a run of the program adds. If a program is paused, this is a copy of its trace. Otherwise it
+     * is empty.
+     */
     private Trace traceSoFar(Program program) {
         Pause pause = state.pause();
         if (pause == null) {
@@ -268,7 +279,7 @@ final class QemuVm implements Vm {
 
     /** Sends a request and collects the answer. The request is recorded, so that the new state can be rebuilt. */
     private Trace exchange(byte[] request, Trace trace) {
-        state = new State(state, request, null);
+        state = new State(state, request, /* pause= */ null);
         return guest.exchange(request, trace);
     }
 

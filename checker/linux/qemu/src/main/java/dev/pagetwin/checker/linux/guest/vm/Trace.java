@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>{@link Guest} fills a trace by passing each message of the QEMU plugin to {@link #add}. Most data is kept by the
  * number of its call. Calls count from 1, and call 0 is the program's setup. A <em>step</em> is one call together with
- * those that race with it. A <em>profiled</em> run also records the moments at which each call could be preempted.
+ * the calls that race with it. A <em>profiled</em> run also records the moments at which each call could be preempted.
  * <em>Changed</em> code is the code that the patch under test changes.
  *
  * <p>A program can pause between steps (see {@link Vm#runTo}). The trace of its continuation starts with a copy of the
@@ -64,6 +64,7 @@ public final class Trace {
      * @param context a hash of the innermost frames of the kernel stack
      */
     public record Point(int delay, int instruction, int context) {
+        /** Whether changed code ran at this point. */
         public boolean inPatch() {
             return instruction != 0;
         }
@@ -73,14 +74,15 @@ public final class Trace {
      * A call that has returned.
      *
      * @param seen the call's result, and what it has read from memory
-     * @param detours the ways in which the executor deviated from one plain system call
-     * @param hiddenError the first negative errno of the kernel that a detour has kept out of {@code seen}, or 0
+     * @param detours what the executor did other than making exactly one system call
+     * @param hiddenError the first negative errno that the kernel returned, but that {@code seen} does not show because
+     *     of a detour; 0 if there is none
      * @param start guest time in nanoseconds
      * @param injected whether {@code fail-nth} made something fail
      */
     public record Completion(
             Observation seen, long start, long end, boolean injected, Set<Detour> detours, int hiddenError) {
-        /** Says how the answer differs from that of one system call; null if it does not. */
+        /** Explains why the result is not simply the result of one system call. Returns null if it is. */
         public @Nullable String describeDetours(CallType type) {
             StringJoiner text = new StringJoiner("; ");
             detours.forEach(detour -> text.add(detour.text()));
@@ -177,6 +179,7 @@ public final class Trace {
         instructions = earlier.instructions;
         instructionsBeforePause = instructions;
         batchesBeforePause = coverageBatches.size();
+        // The completions include the setup as call 0, so their number is the number of the next call.
         firstCall = completions.size();
         console = earlier.console;
     }
@@ -201,7 +204,10 @@ public final class Trace {
         return completions.get(call);
     }
 
-    /** For each base page under test, the caller's last-level descriptor after the step that this call starts. */
+    /**
+     * The calling process's last-level page table entries after the step that this call starts, one for each base page
+     * under test. Null if they were not reported.
+     */
     public long @Nullable [] pageTables(int call) {
         return pageTables.get(call);
     }
@@ -231,8 +237,8 @@ public final class Trace {
     }
 
     /**
-     * Returns the memory accesses of a call that was profiled since the last pause, on a VM of {@link
-     * Vm.Image#recording}. Any other call has none.
+     * Returns the kernel memory that a call has accessed. The footprint is empty unless the call was profiled since the
+     * last pause, on a VM of {@link Vm.Image#recording}.
      */
     public Footprint footprint(int call) {
         return footprints.getOrDefault(call, Footprint.NONE);
@@ -243,7 +249,7 @@ public final class Trace {
         return refusedSettings;
     }
 
-    /** Returns whether the plugin has installed its fast paths during this boot. */
+    /** Returns whether the plugin has installed its fast paths, which speed up QEMU's translator, during this boot. */
     boolean fastPaths() {
         return fastPaths;
     }
@@ -253,7 +259,7 @@ public final class Trace {
         return mmu;
     }
 
-    /** Since the last pause: the state after each step, by its first call. */
+    /** The kernel's state after each step since the last pause, by the number of the step's first call. */
     public SortedMap<Integer, GuestState> states() {
         return states;
     }
@@ -308,6 +314,7 @@ public final class Trace {
         List<Branch> branches = new ArrayList<>();
         for (CoverageBatch batch : batchesSincePause(first, last)) {
             for (long block : batch.blocks()) {
+                // A block without instructions stands for a branch. Its count field holds the branch's outcome.
                 if (blockLength(block) == 0) {
                     boolean taken = (block >>> Integer.SIZE) == Protocol.BRANCH_TAKEN;
                     branches.add(new Branch(blockStart(block), taken));
@@ -409,6 +416,7 @@ public final class Trace {
                         .add(new Point(payload.getInt(), payload.getInt(), payload.getInt()));
             case INTERRUPT -> interrupts.put(call, (int) payload.getLong());
             case FOOTPRINT -> footprints.put(call, Footprint.decode(payload));
+            // Here "call" is the index of the setting.
             case REFUSED_SETTING -> refusedSettings.put(call, payload.getLong());
             case ERROR -> addError(payload);
             case WORK -> instructions += payload.getLong();
@@ -421,6 +429,7 @@ public final class Trace {
             case COVERAGE -> coverageBatches.add(new CoverageBatch(call, longs(payload)));
             case EVENTS -> mmu.add(call, payload);
             case STATE -> {
+                // An empty payload means that the kernel was busy, so the plugin has not read its state.
                 if (payload.hasRemaining()) {
                     states.put(call, GuestState.decode(payload));
                 } else {
@@ -440,7 +449,7 @@ public final class Trace {
                 stack = longs(payload);
                 end = End.STALLED;
             }
-            // Guest handles these itself, or they only pass between the executor and the plugin.
+            // The class Guest handles some of these messages. The others never leave QEMU.
             case READY, FETCH_SETTING, FETCH, BEGIN, LACKING, STOPPED ->
                 throw new IllegalArgumentException(type.name());
         }

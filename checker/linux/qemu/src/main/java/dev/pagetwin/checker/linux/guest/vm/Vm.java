@@ -37,8 +37,8 @@ public interface Vm extends AutoCloseable {
         }
 
         /**
-         * The instructions that a patch has changed. For the unpatched kernel, those that the patch will change or
-         * delete. Empty if unknown.
+         * The instructions that a patch has changed. For the unpatched kernel, these are the instructions that the
+         * patch will change or delete. Empty if unknown.
          */
         default BitSet changedCode() {
             return new BitSet();
@@ -62,12 +62,14 @@ public interface Vm extends AutoCloseable {
             return this;
         }
 
-        /** Whether the {@link GuestState}s of this image have a part. */
+        /** Whether the {@link GuestState}s of this image include the given part of the kernel's state. */
         default boolean reads(Layout.Part part) {
             return true;
         }
 
-        /** Why runs on two CPUs would not repeat, or null if they do. */
+        /**
+         * Why this image is limited to one CPU: its runs on two CPUs would not be deterministic. Null if two CPUs work.
+         */
         default @Nullable String oneCpuBecause() {
             return null;
         }
@@ -79,19 +81,22 @@ public interface Vm extends AutoCloseable {
     /** The kernel's page size in bytes. */
     int pageSize();
 
-    /** Returns to the initial state, also after a panic or a stall, and drops the saved point. */
+    /** Returns to the initial state, and forgets the saved state. This also works after a panic or a stall. */
     void reset();
 
-    /** Remembers the present state, in place of an earlier saved point. */
+    /** Saves the present state, replacing any state that was saved before. */
     void save();
 
-    /** Returns to the saved point, or without one to the initial state, also after a panic or a stall. */
+    /**
+     * Returns to the state that {@link #save} has saved, or to the initial state if none is saved. This also works
+     * after a panic or a stall.
+     */
     void restore();
 
     /** Runs a program; with {@code profile} it also records the preemption points of each call. */
     Trace run(Program program, boolean profile);
 
-    /** Runs a whole program with hooks. A VM that runs no kernel code has no use for them. */
+    /** Runs a whole program with hooks. By default the hooks are ignored, which suits a VM that runs no real kernel. */
     default Trace run(Program program, Hooks hooks) {
         return run(program, /* profile= */ false);
     }
@@ -114,8 +119,9 @@ public interface Vm extends AutoCloseable {
     Trace execute(int delay);
 
     /**
-     * Lets the user's program run for some million instructions. The trace's text is its output. The last trace has a
-     * completion of call 0, whose result is the wait status, or negative after {@link Protocol#COMMAND_SECONDS}.
+     * Lets the user's program run for some million instructions. The trace's text is its output. When the program has
+     * ended, the trace has a completion of call 0, whose result is the program's wait status. The result is negative if
+     * the program has exceeded {@link Protocol#COMMAND_SECONDS}.
      */
     Trace proceed();
 
@@ -125,7 +131,7 @@ public interface Vm extends AutoCloseable {
     /** Reads a file of the guest; its text is empty if there is none. */
     Trace read(String path);
 
-    /** Whether the VM is beyond a reset, such as after QEMU was killed. */
+    /** Whether the VM is dead, so that not even a reset helps. That is the case after QEMU was killed. */
     default boolean hasEnded() {
         return false;
     }

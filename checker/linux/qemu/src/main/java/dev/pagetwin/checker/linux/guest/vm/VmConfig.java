@@ -38,7 +38,7 @@ public record VmConfig(
         implements Vm.Image {
     /**
      * A word in {@link #parameters} that turns off the plugin's monitoring of page tables, TLBs and state. The kernel
-     * ignores it. Being a kernel parameter, it becomes part of each replay command.
+     * ignores it. It is passed as a kernel parameter so that each replay command includes it.
      */
     public static final String NO_MONITORS = "pagetwin.nomonitors";
 
@@ -48,7 +48,7 @@ public record VmConfig(
      */
     static final String NO_FAST_PATHS = "pagetwin.nofastpaths";
 
-    static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE >> 20;
+    static final int RAM_BASE_MEGABYTES = Protocol.RAM_BASE / (1024 * 1024);
 
     /**
      * The memory that is added to each node, and the kernel parameters that put it to use, each followed by a space.
@@ -61,12 +61,12 @@ public record VmConfig(
      */
     private static final List<RamSize> RAM_SIZES = List.of(
             new RamSize(0, ""),
-            new RamSize(96, "hibernate=nocompress brd.rd_nr=2 brd.rd_size=" + (Protocol.IMAGE_MEGABYTES << 10) + " "),
+            new RamSize(96, "hibernate=nocompress brd.rd_nr=2 brd.rd_size=" + (Protocol.IMAGE_MEGABYTES * 1024) + " "),
             new RamSize(448, "hugepagesz=32M hugepages=20 "));
 
     /** A guest with one CPU, and no parameters, changed instructions or settings. */
     public VmConfig(VmHost host, Path image, Path initramfs, int megabytes) {
-        this(host, image, initramfs, megabytes, 1, "", new BitSet(), List.of(), Layout.NONE, /* footprints= */ false);
+        this(host, image, initramfs, megabytes, /* cpus= */ 1, /* parameters= */ "", /* changedCode= */ new BitSet(), /* settings= */ List.of(), Layout.NONE, /* footprints= */ false);
     }
 
     /** The same guest on another machine, which has its own copies of the files. */

@@ -32,7 +32,10 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     private final Deque<FutureTask<Vm>> backgroundBoots = new ConcurrentLinkedDeque<>();
     private final Map<Class<?>, Record> remembered = new ConcurrentHashMap<>();
     private @Nullable String symbols;
-    /** The pools for the two variants of this image, each created on first use. */
+    /**
+     * The pools for the two variants of this image: see {@link #recording()} and {@link #readingState(Supplier)}. Each
+     * is created on first use.
+     */
     private @Nullable VmPool recording;
 
     private @Nullable VmPool readingState;
@@ -69,9 +72,13 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         helpers.execute(booting);
     }
 
-    /** Finishes a boot that was queued ahead, or returns null if it fails. The caller's own boot then shows why. */
+    /**
+     * Finishes a boot that was queued ahead, or returns null if it fails. The caller then boots a VM itself, and gets
+     * the exception from that boot.
+     */
     private static @Nullable Vm finishBoot(FutureTask<Vm> booting) {
         try {
+            // Boots in this thread, unless a helper thread has already begun.
             booting.run();
             return booting.get();
         } catch (ExecutionException failed) {
@@ -96,13 +103,15 @@ public final class VmPool implements Vm.Image, AutoCloseable {
     @Override
     public void release(Call setup, Vm vm) {
         try {
-            if (vm.slowBecause() == null) {
+            // Without snapshots a reset is a new boot, so keeping the VM would save nothing.
+            boolean hasSnapshots = vm.slowBecause() == null;
+            if (hasSnapshots) {
                 vm.reset();
                 keep(setup, vm);
                 return;
             }
         } catch (GuestException ended) {
-            // The VM's user has met this failure already, or does not need the VM any more.
+            // The reset has failed, so the VM is closed below. The caller is done with it and need not be told.
         }
         vm.close();
     }
@@ -148,6 +157,7 @@ public final class VmPool implements Vm.Image, AutoCloseable {
         VmPool pool = readingState;
         if (pool == null) {
             Vm.Image reading = image.readingState(stockLayout);
+            // The image needs no variant for this, so neither does the pool.
             if (reading == image) {
                 return this;
             }
