@@ -34,7 +34,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>If it is known to uncover a bug, the counterexample that is committed in this repository is replayed.
- *   <li>If there is none, or it does not show the bug on this design, the model is searched for that bug alone.
+ *   <li>If there is no such counterexample, or it does not show the bug on this design, the model is searched for that
+ *       bug alone.
  *   <li>If no bug is known, the question's preset (a small machine configuration) is searched exhaustively for any
  *       failure.
  * </ol>
@@ -118,7 +119,10 @@ public final class Answers {
         return answers;
     }
 
-    /** The bug that a question uncovers, transferred to this design if that is a proposed fix; null if it has none. */
+    /**
+     * The bug that a question uncovers, or null if it uncovers no bug. If the design is a proposed fix of the series,
+     * returns a copy of the bug that names this design.
+     */
     private static @Nullable SeededBug bugToFind(Review review, Concern concern, Design design) {
         SeededBug bug = concern.bug();
         return bug == null || design.equals(review.series()) ? bug : bug.of(design);
@@ -135,7 +139,7 @@ public final class Answers {
      * bug.
      */
     private @Nullable Answer replay(SeededBug bug) {
-        Counterexample committed = stop.requested() ? null : bug.committed();
+        Counterexample committed = isCancelled() ? null : bug.committed();
         if (committed == null) {
             return null;
         }
@@ -147,6 +151,7 @@ public final class Answers {
         Counterexample failure = committed;
         if (!committed.design().equals(bug.design().name())) {
             // The steps are minimal for the posted series, but perhaps not for this proposed fix of it.
+            // So the new counterexample does not claim to be minimal.
             Minimal unshrunk = new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED);
             failure = Counterexample.found(
                     committed.id(),
@@ -161,6 +166,10 @@ public final class Answers {
         return new Answer(bug.design(), Presets.get(bug.preset()), run.ops().size(), "nothing was searched", failure);
     }
 
+    private boolean isCancelled() {
+        return stop.requested();
+    }
+    
     /** Searches the bug's preset for that bug alone. */
     private Answer searchForBug(SeededBug bug) {
         if (bug.compare() == Compare.RESULTS) {
@@ -189,7 +198,7 @@ public final class Answers {
     /** Searches a preset for any failure. Cached, because questions share presets. */
     Answer searchForAnyFailure(Design design, String preset) {
         return answersByDesignAndPreset.computeIfAbsent(
-                new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), null));
+                new DesignInPreset(design, preset), key -> searchExhaustively(question(design, preset), /* bug= */ null));
     }
 
     /**
@@ -197,6 +206,7 @@ public final class Answers {
      * because it stops at the first difference in internal state.
      */
     private Answer searchAtRandom(SeededBug bug) {
+        // A Hunt takes random steps until the bug shows, or the budget is used up.
         Hunt.Detected caught = new Hunt(SEED, stop).bug(bug, bug.compare(), Limit.ofSteps(RANDOM_STEPS), Progress.NONE);
         return new Answer(
                 bug.design(),
@@ -208,6 +218,7 @@ public final class Answers {
 
     /** The parameters of an exhaustive search of a design in the preset of this name. */
     private static Question question(Design design, String name) {
+        // The last argument turns on symmetry reduction, which is valid if the design saves tags by swap slot.
         return Question.all(DesignPresets.fitting(Presets.get(name), design), design, design.savesTagsBySlot());
     }
 
@@ -218,8 +229,8 @@ public final class Answers {
         if (design == null) {
             throw new IllegalArgumentException("a question without a design");
         }
-        if (stop.requested()) {
-            return new Answer(design, preset, 0, "the review was interrupted", null);
+        if (isCancelled()) {
+            return new Answer(design, preset, /* explored= */ 0, "the review was interrupted", /* counterexample= */ null);
         }
         ExplorationResult explored = explorer.apply(question);
         List<Op> failing = explored.failing();
@@ -232,6 +243,7 @@ public final class Answers {
         if (!explored.isExhausted()) {
             return "the search ended early";
         }
+        // unwanted() counts the failures that the search has met but was not looking for.
         if (explored.unwanted() > 0) {
             return "another bug hides some states; explore shows it";
         }

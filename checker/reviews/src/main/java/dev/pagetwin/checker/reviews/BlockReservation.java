@@ -63,9 +63,11 @@ public final class BlockReservation {
         public Reserved reserved(Region region, int first, int pages) {
             BlockRange range = in(region);
             Set<Integer> reserved = new HashSet<>();
+            // The formula gives the number of the first block and a count. start() turns a block number into a PFN.
             for (int i = 0; i < range.count(first, pages); i++) {
                 reserved.add(range.start(range.first(first) + i));
             }
+            // Blocks.of() is the specification's answer: the blocks that are really needed.
             Set<Integer> missing = new HashSet<>(Blocks.of(region, first, pages).starts());
             Set<Integer> surplus = new HashSet<>(reserved);
             surplus.removeAll(missing);
@@ -119,6 +121,7 @@ public final class BlockReservation {
         public int beyond(Formula formula) {
             Region region = region();
             BlockRange range = formula.in(region);
+            // The PFN just after the last reserved block.
             int end = range.start(range.first(first) + range.count(first, pages()));
             return Math.max(end - region.tagStart() - region.tagPages(), 0);
         }
@@ -128,7 +131,8 @@ public final class BlockReservation {
      * One row of the comparison table.
      *
      * @param start the region's first data PFN; only its offset within the span of one tag page matters
-     * @param tagPages the offsets, within a block, of the allocation's first tag page that give this result
+     * @param tagPages the positions that give this result. A position is the index, within its block, of the tag
+     *     storage page that covers the allocation's first page
      * @param everywhere whether all offsets give this result
      * @param reserved the reservation made by each formula
      */
@@ -154,6 +158,7 @@ public final class BlockReservation {
                         /* block= */ 2,
                         /* order= */ 6,
                         /* first= */ 0),
+                // The arguments are in the same order: start, size, block, order, first.
                 new Question("Order 7, blocks of 2 pages: are they enough?", 0, 1024, 2, 7, 0),
                 new Question("Order 6, blocks of 3 pages, at page 64: are they enough?", 0, 1024, 3, 6, 64),
                 new Question(
@@ -164,7 +169,7 @@ public final class BlockReservation {
     /** Results for every order and aligned folio position, with several block sizes. */
     public static List<Row> grid() {
         List<Row> rows = new ArrayList<>();
-        BLOCK_SIZES.forEach(block -> rows.addAll(rows(0, block)));
+        BLOCK_SIZES.forEach(block -> rows.addAll(rows(/* start= */ 0, block)));
         BLOCK_SIZES_OF_UNALIGNED_REGION.forEach(block -> rows.addAll(rows(UNALIGNED_START, block)));
         return rows;
     }
@@ -175,8 +180,9 @@ public final class BlockReservation {
             Map<Outcome, SortedSet<Integer>> outcomes = outcomesByPosition(start, block, order);
             for (Map.Entry<Outcome, SortedSet<Integer>> entry : outcomes.entrySet()) {
                 Outcome outcome = entry.getKey();
-                List<Integer> at = List.copyOf(entry.getValue());
-                rows.add(new Row(start, block, order, at, outcomes.size() == 1, outcome.needed(), outcome.reserved()));
+                List<Integer> positions = List.copyOf(entry.getValue());
+                boolean everywhere = outcomes.size() == 1;
+                rows.add(new Row(start, block, order, positions, everywhere, outcome.needed(), outcome.reserved()));
             }
         }
         rows.sort(Comparator.comparing(Row::order)
@@ -192,20 +198,21 @@ public final class BlockReservation {
     private static Map<Outcome, SortedSet<Integer>> outcomesByPosition(int start, int block, int order) {
         int pages = 1 << order;
         int dataPagesPerBlock = Region.RATIO * block;
-        // Offsets repeat beyond this point.
+        // Only the offset of an allocation within its block's data pages matters. Beyond this PFN, the offsets repeat.
         int end = start + pages + pages * dataPagesPerBlock;
         Region region = region(start, end + pages - start, block);
         Map<Outcome, SortedSet<Integer>> outcomes = new LinkedHashMap<>();
         Set<Integer> seen = new HashSet<>();
+        // Round the start up to a multiple of the allocation's size.
         int firstAligned = (start + pages - 1) / pages * pages;
         for (int first = firstAligned; first < end; first += pages) {
             int offset = (first - start) % dataPagesPerBlock;
             if (seen.add(offset)) {
-                int at = first;
+                int firstPfn = first;
                 Outcome outcome = new Outcome(
                         Blocks.of(region, first, pages).count(),
                         FORMULAS.stream()
-                                .map(formula -> formula.reserved(region, at, pages))
+                                .map(formula -> formula.reserved(region, firstPfn, pages))
                                 .toList());
                 outcomes.computeIfAbsent(outcome, key -> new TreeSet<>()).add(offset / Region.RATIO);
             }
@@ -215,7 +222,9 @@ public final class BlockReservation {
 
     /** A region of data pages followed by just enough tag blocks. */
     private static Region region(int start, int pages, int block) {
-        int blocks = (pages + Region.RATIO * block - 1) / (Region.RATIO * block);
+        int dataPagesPerBlock = Region.RATIO * block;
+        // Round up.
+        int blocks = (pages + dataPagesPerBlock - 1) / dataPagesPerBlock;
         return new Region(start, pages, start + pages, blocks * block, block, Region.RATIO);
     }
 }

@@ -21,7 +21,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * one of four ways:
  *
  * <ul>
- *   <li>{@code uncovering}: it uncovers a bug that is registered in {@link SeededBugs}, which gives both.
+ *   <li>{@code uncovering}: it uncovers a bug that is registered in {@link SeededBugs}, which gives the property and
+ *       the preset.
  *   <li>{@code Withheld}: it uncovers a bug whose steps are not in this repository, so a search must find them.
  *   <li>{@code posted}: it is expected to pass on the series as posted.
  *   <li>{@code new Concern}: it is expected to pass once the known bugs of the series are fixed.
@@ -66,15 +67,16 @@ public record Review(
                     posted("A PMD-mapped THP is split: are saved tags freed?", "NoLeakedTagStorage", "tiny-adi-pmd")));
 
     /**
-     * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE. That has a question
-     * of its own, so the other questions use presets of Linux 5.10 where it matters.
+     * The arm64 MTE swap series of 2020. Later kernels free the swap slot before they set the PTE, which breaks this
+     * series. One question is about that change. The other questions avoid it: where the order matters, they use
+     * presets of Linux 5.10.
      */
     private static final Review MTE_2020 = new Review(
             "mte-2020",
             Mte2020Design.POSTED,
             Mte2020Design.FIXED,
-            List.of(),
-            List.of(Designs.reference()),
+            /* proposals= */ List.of(),
+            /* others= */ List.of(Designs.reference()),
             List.of(
                     new Withheld("Is PG_mte_tagged set before the tags are written?", "mte-2020-flag")
                             .in(Mte2020Design.POSTED, "tiny-swap", Compare.STATE, "FlagAfterTags"),
@@ -100,8 +102,8 @@ public record Review(
             "contpte",
             ContpteDesign.V2,
             ContpteDesign.MERGED,
-            List.of(),
-            List.of(ContpteDesign.MERGED, Designs.reference()),
+            /* proposals= */ List.of(),
+            /* others= */ List.of(ContpteDesign.MERGED, Designs.reference()),
             List.of(
                     posted(
                             "Partial MADV_DONTNEED: is the block unfolded?",
@@ -163,8 +165,12 @@ public record Review(
     /** All available reviews. */
     public static final List<Review> ALL = List.of(ADI, MTE_2020, CONTPTE);
 
-    /** A bug that a released kernel shares and whose steps may not be committed: see counterexamples/README.md. */
+    /**
+     * A question that uncovers a bug which a released kernel has too. The steps of such a bug must not be committed;
+     * see counterexamples/README.md.
+     */
     private record Withheld(String question, String id) {
+        /** Completes the question: a search of this design and preset is expected to break this property. */
         Concern in(Design design, String preset, Compare compare, String property) {
             return new Concern(question, new SeededBug(id, design.name(), preset, compare, property, question, design));
         }
@@ -192,7 +198,7 @@ public record Review(
 
     /** This review without the designs expected to pass, which take most of the time. */
     public Review withoutOthers() {
-        return new Review(name, series, rest, proposals, List.of(), concerns);
+        return new Review(name, series, rest, proposals, /* others= */ List.of(), concerns);
     }
 
     /** The distinct presets that the questions use, in question order. */

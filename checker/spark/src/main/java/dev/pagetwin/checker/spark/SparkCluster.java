@@ -32,16 +32,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * A {@link Cluster} backed by a Spark context. It runs exhaustive searches through {@link SparkSearch}, and independent
  * jobs, such as random tests, as one Spark task each.
  *
- * <p>A search divides its states by their hashes into <em>partitions</em>. A <em>shard</em> (the engine says slice) is
- * a range of partitions that one Spark task works on.
+ * <p>A search divides its states by their hashes into <em>partitions</em>. A <em>shard</em> (called a slice in
+ * {@code SparkSearch}) is a range of partitions that one Spark task works on.
  */
 final class SparkCluster implements SearchCluster {
-    /** The least number of partitions. The search on threads uses the same, so that both report the same traces. */
+    /**
+     * The least number of partitions. The search on threads uses the same number, so that both report the same traces.
+     */
     private static final int PARTITIONS = 64;
 
     private static final int MAX_PARTITIONS = 1 << 12;
 
-    /** The shards for each local thread. With only one, threads would idle at the end of each level. */
+    /** The shards for each local thread. With only one shard each, threads would idle at the end of each level. */
     private static final int SHARDS_PER_THREAD = 2;
 
     private final JavaSparkContext spark;
@@ -50,11 +52,13 @@ final class SparkCluster implements SearchCluster {
     private final int shards;
 
     /**
-     * The shards with which a search starts: one, unless the user has given a number. It may grow to {@link #shards}.
+     * The shards with which a search starts. That is one shard, unless the user has given a number. The search may
+     * split its shards until it has {@link #shards}.
      */
     private final int initialShards;
 
     private final int partitions;
+    /** Listens to Spark's events. After each job, its {@code check} throws if a task was refused. */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /** @param directory a private checkpoint directory, deleted on close; or null */
@@ -64,7 +68,7 @@ final class SparkCluster implements SearchCluster {
         spark.sc().addSparkListener(refusedTasks);
         Duration checkpointInterval = options.checkpointInterval();
         this.safety = new SparkSearch.Safety(
-                directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
+                /* reliable= */ directory != null, checkpointInterval == null ? Duration.ZERO : checkpointInterval);
         this.directory = directory;
         int defaultShards = local
                 ? Math.min(roundUpToPowerOfTwo(SHARDS_PER_THREAD * spark.defaultParallelism()), PARTITIONS)
@@ -97,6 +101,7 @@ final class SparkCluster implements SearchCluster {
     @Override
     public SearchResult explore(ModelSource source, ProgressListener observer) throws IOException {
         try {
+            // The "order" describes this search to the executors.
             Workers.Order order = new Workers.Order(UUID.randomUUID(), source, partitions, initialShards);
             SearchResult result = new SparkSearch(spark, order, shards, safety).run(observer);
             refusedTasks.check(spark);
@@ -118,9 +123,10 @@ final class SparkCluster implements SearchCluster {
         }
         try {
             List<T> results = new ArrayList<>();
-            for (byte[] answer : spark.parallelize(packed, Math.max(1, packed.size()))
-                    .map(SparkCluster::runJob)
-                    .collect()) {
+            // One task for each job. Spark needs at least one partition, even without jobs.
+            int tasks = Math.max(1, packed.size());
+            List<byte[]> answers = spark.parallelize(packed, tasks).map(SparkCluster::runJob).collect();
+            for (byte[] answer : answers) {
                 @SuppressWarnings("unchecked") // a Job<T> returns a T
                 T result = (T) deserialise(answer);
                 results.add(result);
@@ -184,21 +190,21 @@ final class SparkCluster implements SearchCluster {
         /** @throws ClassNotFoundException if pagetwin's class loader lacks the class */
         @Override
         protected Class<?> resolveClass(ObjectStreamClass described) throws ClassNotFoundException {
-            return Class.forName(described.getName(), false, SparkCluster.class.getClassLoader());
+            return Class.forName(described.getName(), /* initialize= */ false, SparkCluster.class.getClassLoader());
         }
     }
 
     /**
      * Turns the failure of a Spark job into the exception to throw. An exception from pagetwin's own code is unwrapped,
-     * and one from Spark is reduced to one line. Callers catch {@code Exception} because Scala does not declare checked
-     * exceptions.
+     * and an exception from Spark is reduced to one line. Callers catch {@code Exception} because Scala does not
+     * declare checked exceptions.
      */
     private static IOException translated(Exception e) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof ClusterException known) {
                 return known;
             }
-            // A wrapper around a ClusterException is skipped: the next round returns its cause.
+            // A wrapper around a ClusterException is skipped: the next iteration returns that ClusterException.
             if (cause instanceof RuntimeException own && !(own.getCause() instanceof ClusterException) && isOurs(own)) {
                 throw own;
             }
@@ -223,7 +229,7 @@ final class SparkCluster implements SearchCluster {
     public void close() {
         try {
             if (directory != null) {
-                directory.getFileSystem(spark.hadoopConfiguration()).delete(directory, true);
+                directory.getFileSystem(spark.hadoopConfiguration()).delete(directory, /* recursive= */ true);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -31,7 +31,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Connects to Apache Spark for {@code --engine spark}.
  *
  * <p>It builds the Spark configuration from the user's options, starts a Spark context, and returns it as a
- * {@link SparkCluster}. Spark tends to retry or wait in silence when a cluster is unusable, so this class probes the
+ * {@link SparkCluster}. Spark tends to retry or wait in silence when a cluster is unusable, so this class tests the
  * master and the executors first, and turns each failure into a one-line error.
  */
 public final class SparkEngine implements ClusterProvider {
@@ -108,6 +108,7 @@ public final class SparkEngine implements ClusterProvider {
         SparkConf conf = new SparkConf();
         options.conf().forEach(conf::set);
         SETTINGS.forEach(conf::setIfMissing);
+        // Put our plugin in front of the user's plugins.
         conf.set("spark.plugins", Callbacks.class.getName() + "," + conf.get("spark.plugins", ""));
         String master = options.master();
         if (master != null) {
@@ -162,7 +163,7 @@ public final class SparkEngine implements ClusterProvider {
     private static void checkExecutors(JavaSparkContext spark, String master) throws ClusterException {
         long seconds = spark.getConf().getTimeAsSeconds(EXECUTOR_WAIT_SETTING, "30s");
         try {
-            spark.parallelize(List.of(0), 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
+            spark.parallelize(List.of(0), /* numSlices= */ 1).foreachAsync(unused -> {}).get(seconds, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new ClusterException("--master " + master + ": no executor has started after " + seconds
                     + " s; see the workers' logs and their free cores and memory, or raise " + EXECUTOR_WAIT_SETTING);
@@ -190,7 +191,10 @@ public final class SparkEngine implements ClusterProvider {
         }
     }
 
-    /** Creates a private subdirectory of the checkpoint directory; returns null if there is none. */
+    /**
+     * Creates a private subdirectory of the checkpoint directory; returns null if the user has given no checkpoint
+     * directory.
+     */
     private static @Nullable Path createCheckpointDirectory(JavaSparkContext spark, ClusterOptions options)
             throws ClusterException {
         String wanted = options.checkpoint();

@@ -21,20 +21,21 @@ import org.apache.spark.storage.StorageLevel;
  * an RDD. Each level of the search is one shuffle:
  *
  * <ol>
- *   <li>{@link Tasks.Expand} turns each slice's frontier into messages with the successor states.
+ *   <li>{@link Tasks.Expand} turns each slice's frontier (its states of the newest level) into messages with the
+ *       successor states.
  *   <li>Spark routes the messages to the slices that own those states.
- *   <li>{@link Tasks.Accept} builds each next slice from the previous one and its messages.
+ *   <li>{@link Tasks.Accept} builds each next slice from the previous slice and its messages.
  * </ol>
  *
  * <p>The states stay on the executors. The driver receives only totals and, for a trace, single links from a state to
- * its parent. A task costs as much as hundreds of states, so a search may start with few slices, and split them as its
- * levels grow.
+ * its parent. Starting a task costs as much as expanding hundreds of states, so a search may start with few slices, and
+ * split them as its levels grow.
  */
 final class SparkSearch {
     /** Minimum ratio of the checkpoint interval to the duration of the last checkpoint. */
     private static final int CHECKPOINT_INTERVAL_FACTOR = 5;
 
-    /** The search splits its slices only as far as each still has this many frontier states. */
+    /** Slices are split only if each new slice still gets about this many frontier states. */
     private static final int STATES_PER_SLICE = 500;
 
     private final JavaSparkContext spark;
@@ -61,7 +62,8 @@ final class SparkSearch {
     /**
      * Prepares a search that starts with the order's number of slices.
      *
-     * @param maxSlices the number up to which slices are split. Either it equals the order's, or both are powers of two
+     * @param maxSlices the number up to which slices are split. It must equal {@code order.slices()}, or else both
+     *     numbers must be powers of two
      */
     SparkSearch(JavaSparkContext spark, Workers.Order order, int maxSlices, Safety safety) {
         this.spark = spark;
@@ -71,27 +73,29 @@ final class SparkSearch {
     }
 
     SearchResult run(ProgressListener observer) throws IOException {
+        // The coordinator, which adds up the results of the slices and decides when the search ends.
         SlicedSearch search = new SlicedSearch(order.source().model(), observer);
+        // Begin with empty slices, and with messages that carry the initial states.
         SliceWork work = Workers.borrow(order);
         JavaRDD<Slice> before = spark.parallelize(
                 IntStream.range(0, order.slices()).mapToObj(work::empty).toList(), order.slices());
         JavaPairRDD<Long, long[]> messages =
-                spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), 1);
+                spark.parallelizePairs(work.initial().stream().map(Tasks::pair).toList(), /* numSlices= */ 1);
         Workers.release(order, work);
         // The slices of the previous level, which stay cached until the next level is built.
         List<JavaRDD<Slice>> cached = List.of();
         try {
             do {
                 JavaRDD<Slice> next = acceptLevel(before, messages, search);
-                cached.forEach(slices -> slices.unpersist(false));
+                cached.forEach(slices -> slices.unpersist(/* blocking= */ false));
                 before = splitIfLarge(next, search.frontier());
                 cached = List.of(next, before);
                 messages = before.mapPartitionsToPair(new Tasks.Expand(order, search.depth()));
             } while (search.hasMore());
             return search.outcome(this::origin);
         } finally {
-            cached.forEach(slices -> slices.unpersist(false));
-            linksByLevel.forEach(level -> level.unpersist(false));
+            cached.forEach(slices -> slices.unpersist(/* blocking= */ false));
+            linksByLevel.forEach(level -> level.unpersist(/* blocking= */ false));
             Workers.forget(order);
         }
     }
@@ -101,6 +105,7 @@ final class SparkSearch {
      * visited states for the sake of the last few levels.
      */
     private JavaRDD<Slice> splitIfLarge(JavaRDD<Slice> slices, long frontier) {
+        // highestOneBit() rounds down to a power of two.
         int wanted = (int) Math.min(maxSlices, Long.highestOneBit(frontier / STATES_PER_SLICE));
         if (wanted <= order.slices()) {
             return slices;
@@ -115,8 +120,8 @@ final class SparkSearch {
 
     /**
      * Shuffles the messages, builds the next slices, and passes their summaries to the coordinator. Checkpoints keep
-     * Spark from recomputing all levels after a failure: the links are saved at every level, the large slices only now
-     * and then.
+     * Spark from recomputing all levels after a failure. The parent links are saved at every level. The slices are
+     * large, and so are saved only now and then.
      */
     private JavaRDD<Slice> acceptLevel(JavaRDD<Slice> before, JavaPairRDD<Long, long[]> messages, SlicedSearch search) {
         JavaRDD<Slice> next = before.zipPartitions(
@@ -135,6 +140,7 @@ final class SparkSearch {
         if (checkpointsSlices) {
             next.checkpoint();
         }
+        // Spark is lazy, so this collect() is what runs the whole level.
         List<long[]> summaries =
                 links.zipPartitions(next, new Tasks.Summarise()).collect();
         if (checkpointsSlices) {
@@ -157,7 +163,8 @@ final class SparkSearch {
         int slices = linksByLevel.get(level).getNumPartitions();
         int partitions = order.partitions();
         int[] owningSlice = {Slice.holding(position, slices, partitions)};
-        // Look the link up on the executor, so that only this one travels to the driver: as its parent and its ordinal.
+        // Look the link up on the executor, so that only this link travels to the driver. It travels as an array of two
+        // numbers, the link's parent and its ordinal.
         long[] found = linksByLevel
                 .get(level)
                 .map(slice -> {

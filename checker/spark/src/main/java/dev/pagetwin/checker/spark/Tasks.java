@@ -13,7 +13,7 @@ import scala.Tuple2;
 /**
  * The functions that Spark runs on the executors for one level of a {@link SparkSearch}. Each partition of an RDD holds
  * one {@link Slice}, a shard of the state space. A message between slices travels as a pair of its address and its
- * words.
+ * content, a {@code long[]}. A {@link Workers.Order} describes the search that a task works for.
  */
 final class Tasks {
     private Tasks() {}
@@ -22,7 +22,7 @@ final class Tasks {
         return new Tuple2<>(message.address(), message.words());
     }
 
-    /** Expands a slice into messages, lazily. Once Spark has read the last one, the borrowed worker is released. */
+    /** Expands a slice into messages, lazily. Once Spark has read the last message, the borrowed worker is released. */
     record Expand(Workers.Order order, int level) implements PairFlatMapFunction<Iterator<Slice>, Long, long[]> {
         private static final long serialVersionUID = 1L;
 
@@ -30,6 +30,7 @@ final class Tasks {
         public Iterator<Tuple2<Long, long[]>> call(Iterator<Slice> slices) {
             SliceWork work = Workers.borrow(order);
             Slice slice = slices.next();
+            // Remembers the states that this slice has already sent, so that they need not be sent again.
             SentKeys sent = Workers.takeSent(order, work, slice.number(), level);
             Iterator<ShuffleMessage> messages = work.expand(slice, level, sent);
             return new Iterator<>() {
@@ -54,7 +55,7 @@ final class Tasks {
         }
     }
 
-    /** Builds the next slice from the previous one and the messages received. */
+    /** Builds the next slice from the previous slice and the messages received. */
     record Accept(Workers.Order order)
             implements FlatMapFunction2<Iterator<Slice>, Iterator<Tuple2<Long, long[]>>, Slice> {
         private static final long serialVersionUID = 1L;

@@ -15,9 +15,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * A cache, in each executor process, of what the tasks of one search can reuse. Creating the model and a
  * {@link SliceWork} (a <em>worker</em>) costs more than running many tasks, so a task borrows an idle worker and
- * releases it afterwards. The same goes for each slice's {@link SentKeys}.
+ * releases it afterwards. Each slice (a shard of the state space) also has {@link SentKeys}, its record of the states
+ * that it has already sent to other slices. These are borrowed and released in the same way.
  *
- * <p>Only the latest search is cached. Anything that is released for another one is dropped.
+ * <p>Only the latest search is cached. Anything that is released for another search is dropped.
  */
 final class Workers {
     private static @Nullable Workers current;
@@ -41,7 +42,7 @@ final class Workers {
         this.model = order.source().model();
     }
 
-    /** The cache for this order. It replaces the cache of any other. */
+    /** The cache for this order. A cache for any other order is dropped. */
     private static synchronized Workers forOrder(Order order) {
         Workers workers = current;
         if (workers == null || !workers.order.equals(order)) {
@@ -62,8 +63,8 @@ final class Workers {
     }
 
     /**
-     * Takes the slice's cache of sent keys for exclusive use by one task attempt. Returns an empty one if this process
-     * has none that is valid at this level.
+     * Takes the slice's cache of sent keys for exclusive use by one task attempt. Returns an empty cache if this
+     * process has no cache that is valid at this level of the search.
      */
     static SentKeys takeSent(Order order, SliceWork work, int slice, int level) {
         Workers workers = forOrder(order);
@@ -71,6 +72,7 @@ final class Workers {
         synchronized (workers) {
             sentKeys = workers.sentKeysBySlice.remove(slice);
         }
+        // work.sent() creates an empty cache.
         return sentKeys != null && sentKeys.fits(level) ? sentKeys : work.sent(slice);
     }
 

@@ -16,7 +16,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Plays the kernel's part in a fault on a PTE whose page still needs tag storage ({@code do_fault_on_access}), as a
- * sequence of model operations. Tag storage is reserved in blocks, and a block may hold data pages while it is idle.
+ * sequence of model operations. Tag storage is reserved in blocks, and a block may hold data pages while no tags need
+ * it.
  *
  * <ol>
  *   <li>If the page has its tag storage, the PTE is made accessible.
@@ -78,10 +79,12 @@ class FaultHandler {
         Machine m = twin.machine();
         Pfn page = m.mm(mm).presentAt(va).page();
         if (m.hasStorage(page)) {
+            // must() takes a step that has to succeed. step() takes a step that may fail, and returns its result.
             twin.must(new Storage.Map(mm, va));
             return End.MAPPED;
         }
-        if (!m.pagesOf(page).stream().allMatch(m::taggable)) {
+        boolean canBeTagged = m.pagesOf(page).stream().allMatch(m::taggable);
+        if (!canBeTagged) {
             return afterFailedClaim(twin.step(new Storage.Evacuate(mm, va)), mm, va, page);
         }
         twin.must(new Storage.Reserve(mm, va));
@@ -105,10 +108,12 @@ class FaultHandler {
         }
         for (Pfn frame : twin.machine().frames(call.next())) {
             if (!twin.machine().free(frame)) {
+                // Migrate the data page out of the block.
                 leave(frame);
             }
         }
-        if (twin.machine().empty(call.next())) {
+        boolean isBlockEmpty = twin.machine().empty(call.next());
+        if (isBlockEmpty) {
             twin.must(new Storage.Claim(mm));
             return Result.OK;
         }
@@ -117,6 +122,7 @@ class FaultHandler {
 
     /** Handles a failure to reserve tag storage for the page's current frame. */
     private End afterFailedClaim(Result cause, MmId mm, Va va, Pfn page) {
+        // EBUSY means that the page may get tag storage in another frame. Any other error ends the fault.
         if (!cause.equals(new Result.Failed(Errno.EBUSY))) {
             return End.SIGNAL;
         }

@@ -22,7 +22,7 @@ final class Policies {
             () -> new InCma("cma-separate", "CMA, and no tagged page in any CMA") {
                 @Override
                 public Choice choose(boolean tagged) {
-                    return tagged ? firstFree(frame -> true, ordinary()) : super.choose(/* tagged= */ false);
+                    return tagged ? firstFree(ANY_FRAME, ordinary()) : super.choose(/* tagged= */ false);
                 }
 
                 @Override
@@ -49,8 +49,9 @@ final class Policies {
 
     /**
      * Imitates three separate {@code free_area}s: for entirely free tag blocks with their data pages, for partly used
-     * blocks with tagged pages, and for partly used blocks with untagged pages. An allocation tries its own kind, then
-     * starts on a free block, then falls back to the other kind. The three are not stored, but found by filtering the
+     * blocks with tagged pages, and for partly used blocks with untagged pages. A tagged allocation first tries the
+     * area for tagged pages, then an entirely free block, and last the area for untagged pages. An untagged allocation
+     * likewise begins with the area for untagged pages. The three areas are not stored, but found by filtering the free
      * lists.
      */
     private static final class FreeLists extends Policy {
@@ -65,12 +66,12 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            return tagged ? chooseTagged(frame -> true) : chooseUntagged();
+            return tagged ? chooseTagged(ANY_FRAME) : chooseUntagged();
         }
 
         /**
-         * Prefers a frame whose block already holds tags, then one whose block is entirely free, then one whose block
-         * needs no migration, and then any frame that passes the filter.
+         * Chooses among the frames that pass the filter. The best frame's block already holds tags. The next best block
+         * is entirely free, and after that comes a block that needs no migration. The last resort is any frame.
          */
         private Choice chooseTagged(FrameFilter filter) {
             Choice choice = firstFree(frame -> filter.fits(frame) && holdsTags(blockOf(frame)), ordinary(), cma());
@@ -88,15 +89,15 @@ final class Policies {
             FreeList[] lists = {storage(), ordinary(), cma()};
             Choice partlyUsed =
                     firstFree(frame -> !holdsTags(blockOf(frame)) && !isEntirelyFree(blockOf(frame)), lists);
-            // Otherwise take any frame. Tag storage comes first, and what is left of it belongs to entirely free
-            // blocks.
-            return partlyUsed.refused() ? firstFree(frame -> true, lists) : partlyUsed;
+            // Otherwise take any frame. Tag storage is tried first. Its available frames all belong to entirely free
+            // blocks, or the search above would have found them.
+            return partlyUsed.refused() ? firstFree(ANY_FRAME, lists) : partlyUsed;
         }
 
         /** Whether the block's own frames and all data frames that it covers are free. */
         private boolean isEntirelyFree(@PfnNo int block) {
             for (int i = 0; i < frames(); i++) {
-                if (blockOf(Ids.pfn(i)) == block && !free(Ids.pfn(i))) {
+                if (blockOf(Ids.pfn(i)) == block && !isFree(Ids.pfn(i))) {
                     return false;
                 }
             }
@@ -123,8 +124,8 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice data = firstFree(frame -> true, ordinaryAndCma());
-            return data.refused() && !tagged ? firstFree(frame -> true, storage()) : data;
+            Choice outsideStorage = firstFree(ANY_FRAME, ordinaryAndCma());
+            return outsideStorage.refused() && !tagged ? firstFree(ANY_FRAME, storage()) : outsideStorage;
         }
     }
 
@@ -136,7 +137,7 @@ final class Policies {
 
         @Override
         public Choice choose(boolean tagged) {
-            Choice zone = tagged ? Choice.REFUSED : firstFree(frame -> true, storage());
+            Choice zone = tagged ? Choice.REFUSED : firstFree(ANY_FRAME, storage());
             return zone.refused() ? super.choose(tagged) : zone;
         }
     }
@@ -175,7 +176,10 @@ final class Policies {
         }
     }
 
-    /** Like {@link InCma}, but recognises tag storage only frame by frame, at the head of the free list. */
+    /**
+     * Like {@link InCma}, but can only look at the head of a free list. If a tagged allocation finds tag storage there,
+     * it puts that frame back at the tail and looks again.
+     */
     private static final class PutBack extends InCma {
         PutBack(String name, String description) {
             super(name, description);

@@ -11,7 +11,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Decides which free frame an allocation gets, as {@code get_page_from_freelist} does for movable order-0 pages. The
  * subclasses in {@link Policies} are the proposals for dynamic tag storage, where the memory reserved for MTE tags may
- * hold data pages while it is idle.
+ * hold data pages while no tags need it.
  *
  * <p>This base class keeps three free lists up to date by hooking the model kernel's page allocator: ordinary memory,
  * CMA (the contiguous memory allocator's area, which takes only movable pages), and tag storage. The last quarter of
@@ -22,6 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * one kernel.
  */
 abstract class Policy {
+    /** The filter that accepts every frame. */
+    protected static final FrameFilter ANY_FRAME = frame -> true;
+    
     private final String name;
     private final String description;
 
@@ -31,10 +34,12 @@ abstract class Policy {
     /** The free frames that are neither tag storage nor CMA. */
     private FreeList ordinary = new FreeList(0);
 
-    /** The free frames of ordinary CMA, and those of tag storage unless the policy {@link #keepsSeparate} them. */
+    /**
+     * The free frames of ordinary CMA, and also the free frames of tag storage unless {@link #keepsSeparate} is true.
+     */
     private FreeList cma = new FreeList(0);
 
-    /** The free frames of tag storage, if the policy {@link #keepsSeparate} them. */
+    /** The free frames of tag storage, if {@link #keepsSeparate} is true; otherwise empty. */
     private FreeList storage = new FreeList(0);
 
     protected Policy(String name, String description) {
@@ -50,7 +55,7 @@ abstract class Policy {
      */
     public record Choice(@PfnNo int frame, int looked) {
         /** A failed allocation that has scanned no frame. */
-        static final Choice REFUSED = new Choice(Ids.NO_PFN, 0);
+        static final Choice REFUSED = new Choice(Ids.NO_PFN, /* looked= */ 0);
 
         /** Whether the allocation failed. */
         public boolean refused() {
@@ -198,7 +203,7 @@ abstract class Policy {
         return storage;
     }
 
-    /** Whether a listed frame can be allocated: it neither holds tags nor is being claimed for them. */
+    /** Whether a listed frame can be allocated: it neither holds tags nor is being emptied to hold tags. */
     protected final boolean isAvailable(@PfnNo int frame) {
         return !attachedKernel().pages.unavailableForData(frame);
     }
@@ -211,15 +216,15 @@ abstract class Policy {
     }
 
     /**
-     * The first matching frame, trying the lists in order. Is recorded as one frame scanned, however many it has
-     * skipped.
+     * The first matching frame, trying the lists in order. The result counts as one frame scanned, however many frames
+     * the filter has skipped.
      */
     protected final Choice firstFree(FrameFilter filter, FreeList... lists) {
         for (FreeList list : lists) {
             for (int i = 0; i < list.size(); i++) {
                 @PfnNo int frame = Ids.pfn(list.at(i));
                 if (isAvailable(frame) && filter.fits(frame)) {
-                    return new Choice(frame, 1);
+                    return new Choice(frame, /* looked= */ 1);
                 }
             }
         }
@@ -252,7 +257,7 @@ abstract class Policy {
             return ready.refused() ? choose(/* tagged= */ true) : ready;
         }
         Choice outsideStorage = firstFree(frame -> !isStorage(frame), ordinaryAndCma());
-        return outsideStorage.refused() ? firstFree(frame -> true, storage(), cma()) : outsideStorage;
+        return outsideStorage.refused() ? firstFree(ANY_FRAME, storage(), cma()) : outsideStorage;
     }
 
     /** The free lists for tagged allocations. */
@@ -284,7 +289,7 @@ abstract class Policy {
     }
 
     /** Whether the frame is free. */
-    protected final boolean free(@PfnNo int frame) {
+    protected final boolean isFree(@PfnNo int frame) {
         return attachedKernel().frames.isFree(frame);
     }
 

@@ -98,8 +98,9 @@ final class PolicyTwin {
     }
 
     /**
-     * Usage of tag storage frames, sampled after each step. An allocated frame holds data. Any other frame holds tags
-     * if a page covered by its block is tagged or has reserved the block; otherwise it is idle.
+     * Usage of tag storage frames, sampled after each step. An allocated frame holds data. A frame that is not
+     * allocated belongs to a block, which stores the tags of certain data pages. The frame holds tags if one of those
+     * pages is tagged or has reserved the block. Otherwise the frame is <em>idle</em>.
      */
     public static final class Usage {
         /** The data pages whose tags each block holds. A block is named by its first frame. */
@@ -114,11 +115,13 @@ final class PolicyTwin {
 
         Usage(Bounds bounds) {
             Machine boot = Machine.boot(bounds);
+            // blockAround() is null for a frame outside tag storage.
             storageFrames = bounds.pfns().stream()
                     .filter(frame -> boot.blockAround(frame) != null)
                     .toList();
             for (Pfn page : bounds.pfns()) {
-                if (boot.region(page) != null) {
+                boolean canBeTagged = boot.region(page) != null;
+                if (canBeTagged) {
                     dataPagesByBlock
                             .computeIfAbsent(boot.block(page), block -> new ArrayList<>())
                             .add(page);

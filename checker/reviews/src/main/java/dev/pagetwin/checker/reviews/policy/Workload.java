@@ -5,7 +5,8 @@ import java.util.Locale;
 /**
  * A synthetic workload of eight processes, each with one mapping, part of which may be PROT_MTE. They start in turn and
  * fault in their working sets. At each tick a random process discards a page, pins one (briefly or long-term), writes
- * to one, or exits. Its replacement faults in two pages per tick. There is no swap, sharing or reclaim.
+ * to one, or exits. The process that replaces an exited process faults in two pages per tick. There is no swap, sharing
+ * or reclaim.
  */
 public enum Workload {
     /** The first and the last process tag half of their pages. */
@@ -29,7 +30,9 @@ public enum Workload {
             /* exits= */ 0) {
         @Override
         double tagged(int program, double time) {
-            return time * Size.PROGRAMS >= program + 1 ? 0.5 : 0;
+            // The programs adopt MTE at equal intervals: the first after 1/8 of the run, the second after 2/8.
+            boolean hasAdopted = time * Size.PROGRAMS >= program + 1;
+            return hasAdopted ? 0.5 : 0;
         }
     },
     /** All pages are tagged, and the working sets fill all taggable memory. */
@@ -79,14 +82,18 @@ public enum Workload {
         return description;
     }
 
-    /** The leading fraction of a process's mapping that is PROT_MTE at a time from 0 to 1. */
+    /**
+     * The fraction of a process's mapping that is PROT_MTE, counted from its start. {@code time} runs from 0 at the
+     * start of the workload to 1 at its end.
+     */
     abstract double tagged(int program, double time);
 
     /** A process's working set in pages. */
     public int wanted(int program, Size size) {
-        // Tagged pages cannot live in tag storage.
+        // Tagged pages cannot live in tag storage. So if all pages are tagged, only the data pages are usable.
         int usablePages = this == EVERYTHING ? size.pages() : size.all();
         int together = (int) Math.round(fill * usablePages);
+        // Divide the total evenly. The first programs get one page each of the remainder.
         return together / Size.PROGRAMS + (program < together % Size.PROGRAMS ? 1 : 0);
     }
 

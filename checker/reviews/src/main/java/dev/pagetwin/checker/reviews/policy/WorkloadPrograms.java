@@ -41,7 +41,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>program</em> is one of the workload's numbered roles; when its process exits, a new process takes the role
  * over. First each program faults in its whole working set. Then time passes in <em>ticks</em>. In each tick, restarted
- * programs grow a little, and one random program writes to a page, discards one, pins one or exits.
+ * programs grow a little, and one random program writes to a page, discards a page, pins a page or exits.
  *
  * <p>The random choices do not depend on the policy, so all policies see the same actions unless a signal kills a
  * process.
@@ -79,7 +79,8 @@ final class WorkloadPrograms {
     /** Whether {@link #evacuateForFirstMteVma} has already moved the data out of tag storage. */
     private boolean storageEvacuated;
 
-    // The allocations of tagged pages and of untagged (data) pages that were requested, and those that failed.
+    // The allocations of tagged pages and of untagged (data) pages that were requested, and the allocations that
+    // failed.
     private long askedTagged;
     private long refusedTagged;
     private long askedData;
@@ -94,7 +95,7 @@ final class WorkloadPrograms {
     /** The faults on a PTE whose page had no tag storage yet. */
     private long waits;
 
-    /** The processes that were killed because such a fault could not be resolved. */
+    /** The processes that were killed because a fault could not get tag storage for its page. */
     private long signals;
 
     /** A short-term pin and the tick at which it is released. */
@@ -104,6 +105,7 @@ final class WorkloadPrograms {
         this.policy = policy;
         this.workload = workload;
         this.size = size;
+        // Each pair of a seed and a workload gets its own random sequence.
         random = new Random(seed * Workload.values().length + workload.ordinal());
         PolicyDesign design = new PolicyDesign(policy);
         twin = new PolicyTwin(size.bounds(design.claim()), design);
@@ -123,6 +125,7 @@ final class WorkloadPrograms {
             divergingStep = OpText.of(e.op());
         }
         PolicyTwin.Usage usage = twin.usage();
+        long taggedPages = askedTagged - refusedTagged + becameTagged;
         return new PolicyMeasurement(
                 policy.name(),
                 policy.description(),
@@ -133,7 +136,7 @@ final class WorkloadPrograms {
                 usage.kept(),
                 usage.data(),
                 faults.moved(),
-                askedTagged - refusedTagged + becameTagged,
+                taggedPages,
                 askedTagged,
                 refusedTagged,
                 askedData,
@@ -151,7 +154,7 @@ final class WorkloadPrograms {
     /** Starts the programs in turn. Each faults in its whole working set before the next starts. */
     private void startAll() {
         for (int program = 0; program < Size.PROGRAMS; program++) {
-            start(program, 0);
+            start(program, /* time= */ 0);
             grow(program, wantedPages(program));
         }
     }
@@ -244,6 +247,7 @@ final class WorkloadPrograms {
     private void enableMteIfDue(int program, double time) {
         MmId mm = mm(program);
         int tagged = taggedPages(program, time);
+        // Nothing is to be done if no page should be tagged, or if the last page that should be is PROT_MTE already.
         if (tagged == 0 || machine().mm(mm).vmas().at(Va.of(tagged - 1)).mte()) {
             return;
         }
@@ -260,14 +264,18 @@ final class WorkloadPrograms {
         evacuateForFirstMteVma();
     }
 
-    /** Evacuates tag storage if the policy claims all of it for the first PROT_MTE VMA. */
+    /**
+     * Migrates all data pages out of tag storage, once. Only for a policy that reserves all tag storage for tags as
+     * soon as any VMA is PROT_MTE.
+     */
     private void evacuateForFirstMteVma() {
         if (storageEvacuated || machine().bounds().profile().claim() != Claim.WHEN_TAGGED) {
             return;
         }
         storageEvacuated = true;
         for (Pfn frame : machine().bounds().pfns()) {
-            if (machine().blockAround(frame) != null && !machine().free(frame)) {
+            boolean isTagStorage = machine().blockAround(frame) != null;
+            if (isTagStorage && !machine().free(frame)) {
                 faults.leave(frame);
             }
         }
@@ -316,8 +324,9 @@ final class WorkloadPrograms {
             if (faults.handle(mm, va) == End.SIGNAL) {
                 signals++;
                 exit(mm);
+                // Restart the killed program. This is the inverse of mm().
                 int program = mm.index() - 1;
-                start(program, 0);
+                start(program, /* time= */ 0);
                 return false;
             }
         }
@@ -334,7 +343,7 @@ final class WorkloadPrograms {
         if (machine().mm(mm).pins().has(va)) {
             return;
         }
-        twin.must(new Madvise(mm, va, 1, Advice.DONTNEED));
+        twin.must(new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED));
         while (machine().mm(mm).call() != null) {
             twin.must(new Zap(mm));
         }
@@ -358,6 +367,7 @@ final class WorkloadPrograms {
             return;
         }
         Result result = twin.step(new Pin(mm, va, /* write= */ true));
+        // leave() migrates the page out of its frame, and returns whether that has worked.
         if (isRefusedAsTagStorage(result) && faults.leave(entry.page())) {
             Pte.@Nullable Present migrated = machine().mm(mm).present(va);
             if (migrated != null && migrated.prot() == Prot.RW) {

@@ -29,7 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record PoliciesReport(PolicyComparison comparison) {
     /** The overall result, ignoring policies that are expected to violate the specification. */
     public Verdict verdict() {
-        return ReviewReport.verdict(!comparison.complete(), new Reviewed(!comparison.holds(), /* complete= */ true));
+        boolean interrupted = !comparison.complete();
+        boolean foundBug = !comparison.holds();
+        return ReviewReport.verdict(interrupted, new Reviewed(foundBug, /* complete= */ true));
     }
 
     /** Describes the machine and the programs. */
@@ -55,7 +57,7 @@ public record PoliciesReport(PolicyComparison comparison) {
         lines.addAll(Wrap.words("", COLUMN_LEGEND));
         lines.add("");
         Table policies = new Table("policy", "description");
-        // Every workload has a row for each policy, so the first one serves to list them.
+        // Every workload has a row for each policy, so the rows of any one workload list all policies.
         comparison.rows(Workload.SERVICES).forEach(row -> policies.row(row.policy(), row.description()));
         lines.addAll(policies.lines(colours));
         return lines;
@@ -88,6 +90,7 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     private Table table(Workload workload) {
+        // A leading ">" aligns a column right.
         Table table = new Table(
                 "policy",
                 ">idle",
@@ -122,6 +125,7 @@ public record PoliciesReport(PolicyComparison comparison) {
     }
 
     private static String verdictText(PolicyMeasurement row) {
+        // wrong() is the run's first difference from the specification, and at() is the step that shows it.
         Divergence divergence = row.wrong();
         return divergence == null ? "PASS" : divergence.summary() + ", at " + row.at();
     }
@@ -184,14 +188,14 @@ public record PoliciesReport(PolicyComparison comparison) {
             @Nullable String divergence,
             @Json.Inline @Nullable MetricsJson metrics) {
         static RowJson of(PolicyMeasurement row) {
+            boolean foundBug = !row.holds();
+            Verdict verdict = ModelVerdicts.judge(new Reviewed(foundBug, /* complete= */ true)).verdict();
             return new RowJson(
                     row.workload().text(),
                     row.policy(),
                     row.description(),
                     row.steps(),
-                    ModelVerdicts.judge(new Reviewed(!row.holds(), /* complete= */ true))
-                            .verdict()
-                            .name(),
+                    verdict.name(),
                     row.holds() ? null : verdictText(row),
                     row.holds() ? MetricsJson.of(row) : null);
         }

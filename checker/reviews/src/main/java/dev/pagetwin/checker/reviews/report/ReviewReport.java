@@ -47,9 +47,10 @@ public record ReviewReport(
 
     /**
      * The verdict of any review. An interrupt makes it INCONCLUSIVE even if it has found bugs: a series is expected to
-     * have some, and the review's job is to answer all questions.
+     * have bugs, and the review's job is to answer all questions.
      */
     static Verdict verdict(boolean interrupted, Reviewed evidence) {
+        // Gaps is the evidence that something was left untested, which gives INCONCLUSIVE.
         return ModelVerdicts.judge(interrupted ? new Gaps("review", "interrupted") : evidence)
                 .verdict();
     }
@@ -70,8 +71,8 @@ public record ReviewReport(
     }
 
     /**
-     * A footnote that says which answers were obtained with the fixed series instead of the posted one; empty if none
-     * was.
+     * A footnote that says which answers were obtained with the fixed series instead of the posted series. Empty if all
+     * answers are about the posted series.
      *
      * @param pass the word by which the report shows a passing answer
      */
@@ -87,6 +88,7 @@ public record ReviewReport(
         if (presetsOfFixedSeries.isEmpty()) {
             return List.of();
         }
+        // If every passing answer comes from the fixed series, the footnote need not list the presets.
         boolean noneAsPosted = withoutBug.stream().noneMatch(Concern::asPosted);
         List<String> lines = new ArrayList<>(List.of(""));
         lines.addAll(Wrap.words(
@@ -104,7 +106,8 @@ public record ReviewReport(
     }
 
     private static Verdict verdictOf(Answer answer) {
-        return ModelVerdicts.judge(new Reviewed(answer.counterexample() != null, answer.complete()))
+        boolean foundBug = answer.counterexample() != null;
+        return ModelVerdicts.judge(new Reviewed(foundBug, answer.complete()))
                 .verdict();
     }
 

@@ -24,16 +24,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The text and JSON of the review of a Linux patch series, dynamic tag storage, which lets the memory for MTE tags hold
- * data while it is idle. The review has two parts. The first compares the <em>blocks</em> (units of tag storage) that
- * an allocation needs with those that the <em>formula</em> in each version of the series reserves; see
- * {@link BlockReservation}. The second checks a race of mprotect with migration; see {@link CopyRace}.
+ * data while no tags need it. The review has two parts. The first part is about <em>blocks</em>, the units in which tag
+ * storage is reserved. Each version of the series has a <em>formula</em> for the blocks to reserve for an allocation,
+ * and the review compares its result with the blocks that are really needed; see {@link BlockReservation}. The second
+ * checks a race of mprotect with migration; see {@link CopyRace}.
  *
  * @param questions single allocations that the formulas are asked about
  * @param grid the same comparison for all orders and several block sizes
  * @param race the result for each way to handle the race
  */
 public record TagStorageReport(List<Question> questions, List<Row> grid, List<CopyRace> race, boolean interrupted) {
-    /** PASS if every variant reserves exactly the blocks needed, and survives the race. */
+    /** PASS if every formula reserves exactly the blocks needed, and every way to handle the race passes. */
     public Verdict verdict() {
         boolean foundBug = !isEveryReservationExact()
                 || race.stream().anyMatch(row -> row.answer().counterexample() != null);
@@ -117,6 +118,7 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
         for (int i = 0; i < grid.size(); i++) {
             Row row = grid.get(i);
             int firstOrder = row.order();
+            // Skip the following rows that share this line.
             while (i + 1 < grid.size() && sameOutcome(row, grid.get(i + 1))) {
                 i++;
             }
@@ -136,7 +138,8 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     /**
-     * A table with these columns, then the need, then one for each formula. A leading {@code >} aligns a column right.
+     * A table with the given columns, a column for the storage needed, and a column for each formula. A leading
+     * {@code >} aligns a column right.
      */
     private static Table tableWithFormulas(String... headings) {
         List<String> columns = new ArrayList<>(List.of(headings));
@@ -146,8 +149,8 @@ public record TagStorageReport(List<Question> questions, List<Row> grid, List<Co
     }
 
     /**
-     * Whether two rows differ only in their order, and hold wherever the allocation lies, so that they can share a
-     * line.
+     * Whether two rows can share a line. They must differ only in the allocation order, and each must be valid for
+     * every position of the allocation.
      */
     private static boolean sameOutcome(Row row, Row next) {
         return row.everywhere()

@@ -329,7 +329,7 @@ public final class EventLog implements HardwareListener {
 
     @Override
     public void held(int va, long pte) {
-        // The other CPU's TLB holds this translation.
+        // The PTE had this value at some time while a lockless reader was reading its contpte block.
         if (PteCodec.isValid(pte)) {
             raceEvents.add(new HardwareEvent.Held(Va.of(va), Abstraction.validTranslation(bounds, pte)));
         }

@@ -60,7 +60,7 @@ final class MmAbstraction {
                     || !Objects.equals(vma(mm, vaIndex), specified.vmas().get(va))
                     || !Objects.equals(pin(mm, vaIndex), specified.pins().get(va))
                     || !Objects.equals(
-                            leaf(mm, vaIndex, spec), specified.leaves().get(va))) {
+                            pmdMapping(mm, vaIndex, spec), specified.leaves().get(va))) {
                 return false;
             }
         }
@@ -79,10 +79,11 @@ final class MmAbstraction {
         return new Mm(
                 IdMap.of(vas, va -> vma(mm, va.index())),
                 IdMap.of(vas, pteAt::apply),
+                // The ghost state is the record of what user space has stored. Only the specification has it.
                 specified == null ? IdMap.empty(vas) : specified.ghost(),
                 call(mm),
                 IdMap.of(vas, va -> pin(mm, va.index())),
-                IdMap.of(vas, va -> leaf(mm, va.index(), spec)));
+                IdMap.of(vas, va -> pmdMapping(mm, va.index(), spec)));
     }
 
     private @Nullable PinnedPage pin(int mm, int va) {
@@ -91,7 +92,7 @@ final class MmAbstraction {
     }
 
     /** The PMD mapping at an address, or null. */
-    private @Nullable Leaf leaf(int mm, int va, Machine spec) {
+    private @Nullable Leaf pmdMapping(int mm, int va, Machine spec) {
         return view.pteHuge(mm, va) ? new Leaf(spec.bounds().order()) : null;
     }
 
@@ -99,6 +100,7 @@ final class MmAbstraction {
         if (!view.hasVma(mm, va)) {
             return null;
         }
+        // The offset in the shmem file; negative for an anonymous VMA.
         int offset = view.vmaOffset(mm, va);
         return new Vma(
                 view.vmaProt(mm, va),
@@ -133,14 +135,17 @@ final class MmAbstraction {
     }
 
     /**
-     * Applies the two contpte tolerances to the implementation's PTE: an access flag that the specification leaves
-     * unknown is ignored, and so is a dirty bit that has spread from another PTE of the same folio.
+     * Returns the implementation's PTE without the two differences that contpte may cause. With contpte, hardware sets
+     * the access flag and the dirty bit for a whole block of PTEs. So the access flag is ignored if the specification
+     * leaves it unknown. A dirty bit is ignored if it has spread from another PTE of the same folio.
      *
      * @param specified the specification's PTE at the same address
      */
     private @Nullable Pte tolerateContpteBits(MmId mm, @Nullable Pte pte, @Nullable Pte specified, Machine spec) {
         if (pte instanceof Pte.Present actual && specified instanceof Pte.Present expected && !pte.equals(specified)) {
             Pte.Present entry = expected.age() == AccessFlag.UNKNOWN ? actual.withAge(AccessFlag.UNKNOWN) : actual;
+            // All three must hold: the kernel uses contpte, the PTE is the expected PTE but dirty, and the process
+            // has a dirty PTE for this folio in the specification.
             boolean dirtyBitHasSpread = view.folds()
                     && entry.withAge(expected.age()).equals(expected.withDirty(true))
                     && spec.anyPteDirty(mm, entry.page());
@@ -152,6 +157,7 @@ final class MmAbstraction {
     /** Copies into the specification's state the dirty bits that contpte spread across a folio. */
     Machine adopted(Machine spec) {
         Machine updated = spec;
+        // Dirty bits spread only if the kernel folds PTEs into contpte blocks.
         for (int mm = 0; view.folds() && mm < bounds.mms(); mm++) {
             Mm specified = spec.mms().get(MmId.of(mm));
             for (int va = 0; specified != null && va < bounds.vas(); va++) {
@@ -180,6 +186,7 @@ final class MmAbstraction {
                         calls.len(mm),
                         Va.of(calls.to(mm)),
                         calls.size(mm),
+                        // A negative number stands for "no next address".
                         calls.next(mm) < 0 ? null : Va.of(calls.next(mm)),
                         calls.rollingBack(mm));
             case COPYING -> new Call.Copying(va, Pfn.of(calls.from(mm)), Pfn.of(calls.page(mm)), calls.unshare(mm));

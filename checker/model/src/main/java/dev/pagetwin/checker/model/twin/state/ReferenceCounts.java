@@ -53,6 +53,7 @@ public final class ReferenceCounts {
     private final int[] storageUsers;
 
     private final BitSet blockStarts = new BitSet();
+    /** All frames if the machine has dynamic tag storage, and otherwise empty. */
     private final List<Pfn> managed;
 
     public ReferenceCounts(Bounds bounds) {
@@ -65,13 +66,16 @@ public final class ReferenceCounts {
         users = new int[slots.size()];
         blocks = new int[pages.size()];
         storageUsers = new int[pages.size()];
+        // The layout of tag storage never changes, so the state at boot shows it.
         Machine m = Machine.boot(bounds);
+        boolean hasDynamicTagStorage = m.managed();
         for (Pfn page : pages) {
+            // block() is the block that stores a data page's tags. blockAround() is the block that contains a frame.
             blocks[page.index()] =
-                    m.managed() && m.taggable(page) ? m.block(page).index() : NONE;
+                    hasDynamicTagStorage && m.taggable(page) ? m.block(page).index() : NONE;
             blockStarts.set(page.index(), Objects.equals(page, m.blockAround(page)));
         }
-        managed = m.managed() ? pages : List.of();
+        managed = hasDynamicTagStorage ? pages : List.of();
     }
 
     int references(int page) {
@@ -107,7 +111,7 @@ public final class ReferenceCounts {
                 IdMap.of(pages, id -> mappings[id.index()]),
                 IdMap.of(slots, id -> users[id.index()]),
                 IdMap.of(managed, id -> beginsBlock(id) ? storageUsers[id.index()] : null),
-                List.of());
+                /* leakedTags= */ List.of());
     }
 
     /** Recomputes all counts for a state. */
@@ -122,18 +126,18 @@ public final class ReferenceCounts {
                 storageUsers[blocks[i]]++;
             }
         }
-        m.folios().forEach(this::count);
-        m.file().entries().forEach((offset, entry) -> count(entry));
-        m.mms().forEach((id, mm) -> count(mm));
+        m.folios().forEach(this::countFolio);
+        m.file().entries().forEach((offset, entry) -> countFileEntry(entry));
+        m.mms().forEach((id, mm) -> countProcess(mm));
     }
 
-    private void count(Pfn head, Folio folio) {
+    private void countFolio(Pfn head, Folio folio) {
         Arrays.fill(heads, head.index(), head.index() + folio.pages(), head.index());
         // The swap cache holds one reference for each page, and whoever has locked the folio holds one.
         references[head.index()] += (folio.cached() ? folio.pages() : 0) + (folio.locked() ? 1 : 0);
     }
 
-    private void count(FileEntry entry) {
+    private void countFileEntry(FileEntry entry) {
         if (entry instanceof FileEntry.Resident resident) {
             references[heads[resident.page().index()]]++;
         } else if (entry instanceof FileEntry.Swapped swapped) {
@@ -141,7 +145,7 @@ public final class ReferenceCounts {
         }
     }
 
-    private void count(Mm mm) {
+    private void countProcess(Mm mm) {
         for (Va va : vas) {
             Pte pte = mm.ptes().get(va);
             if (pte instanceof Pte.Present present) {
@@ -154,10 +158,11 @@ public final class ReferenceCounts {
             if (pin != null) {
                 references[heads[pin.page().index()]]++;
             }
-            Leaf leaf = mm.leaves().get(va);
-            if (leaf != null && pte instanceof Pte.Present present) {
-                // A PMD mapping holds one reference in all, but each of its pages is counted as a PTE above.
-                references[heads[present.page().index()]] -= leaf.pages() - 1;
+            Leaf pmdMapping = mm.leaves().get(va);
+            if (pmdMapping != null && pte instanceof Pte.Present present) {
+                // A PMD mapping holds only one reference. The code above counts one for each of its pages, so take the
+                // surplus off.
+                references[heads[present.page().index()]] -= pmdMapping.pages() - 1;
             }
         }
         // A call in progress may hold references too.

@@ -36,7 +36,7 @@ final class SwapAbstraction {
         this.tags = tagBuffer;
     }
 
-    /** The implementation's swap slots. They are the specification's own object if none differs. */
+    /** The implementation's swap slots. If no slot differs, returns the specification's own object. */
     IdMap<SlotId, Slot> slots(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         if (differing.isEmpty()) {
             return spec.slots();
@@ -49,7 +49,7 @@ final class SwapAbstraction {
         });
     }
 
-    /** The implementation's saved tags. They are the specification's own object if no slot differs. */
+    /** The implementation's saved tags. If no slot differs, returns the specification's own object. */
     TagStore tagStore(Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         if (differing.isEmpty()) {
             return spec.tagStore();
@@ -65,7 +65,8 @@ final class SwapAbstraction {
 
     /**
      * The implementation's slots whose state, data or saved tags are not the specification's. A design may key saved
-     * tags by slot, by address or by file offset, so they are looked up through each user of a slot.
+     * tags by slot, by address or by file offset, so the tags are looked up once for each user of a slot. A user is a
+     * swap PTE or a shmem entry that refers to the slot.
      */
     Map<SlotId, ReportedMachine.Slot> differingSlots(Machine spec) {
         Map<SlotId, ReportedMachine.Slot> differing = new HashMap<>();
@@ -74,7 +75,8 @@ final class SwapAbstraction {
             for (int va = 0; view.alive(mm) && va < bounds.vas(); va++) {
                 if (PteCodec.isSwap(view.rawPte(mm, va)) && view.pteSwap(mm, va) && isInUse(view.pteSlot(mm, va))) {
                     int slot = view.pteSlot(mm, va);
-                    compareSavedContent(view.expectedTags(mm, va, slot, tags), SlotId.of(slot), spec, differing);
+                    boolean hasTags = view.expectedTags(mm, va, slot, tags);
+                    compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
                 }
             }
         }
@@ -82,10 +84,11 @@ final class SwapAbstraction {
         for (int offset = 0; offset < bounds.offsets(); offset++) {
             int slot = view.fileSlot(offset);
             if (isInUse(slot)) {
-                compareSavedContent(view.expectedFileTags(offset, slot, tags), SlotId.of(slot), spec, differing);
+                boolean hasTags = view.expectedFileTags(offset, slot, tags);
+                compareSavedContent(hasTags, SlotId.of(slot), spec, differing);
             }
         }
-        // The state of every slot. One that is not in use must be empty.
+        // The state of every slot. A slot that is not in use must be empty.
         for (SlotId id : bounds.slotIds()) {
             SlotState state = view.slotState(id.index());
             Slot specified = spec.slot(id);
@@ -113,21 +116,24 @@ final class SwapAbstraction {
     private void compareSavedContent(
             boolean hasTags, SlotId id, Machine spec, Map<SlotId, ReportedMachine.Slot> differing) {
         Page specified = ReportedMachine.content(spec, id);
-        Page answer = savedContent(hasTags, id, specified);
-        if (!Objects.equals(answer, specified)) {
-            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, answer));
+        Page actual = savedContent(hasTags, id, specified);
+        if (!Objects.equals(actual, specified)) {
+            differing.putIfAbsent(id, new ReportedMachine.Slot(SlotState.IN_USE, actual));
         }
     }
 
     /** The content that swap-in would return; {@code hasTags} says whether saved tags were read into {@link #tags}. */
     private Page savedContent(boolean hasTags, SlotId slot, Page specified) {
         int cached = view.cachedAt(slot.index());
-        Page data = specified.withData(cached < 0 ? view.slotData(slot.index()) : 0);
-        if (cached >= 0 && view.tagState(cached) == TagState.TAGGED) {
+        boolean isInSwapCache = cached >= 0;
+        // A cached page holds the data, so the slot's data counts as 0. The tags are still the specified tags.
+        Page data = specified.withData(isInSwapCache ? 0 : view.slotData(slot.index()));
+        if (isInSwapCache && view.tagState(cached) == TagState.TAGGED) {
             // The page in the swap cache holds the tags, so saved ones are optional.
             return data;
         }
         if (hasTags && specified.tagged() && specified.tags().are(tags)) {
+            // The saved tags are right. Reuse the specification's object if the data is right too.
             return data.equals(specified) ? specified : data;
         }
         return hasTags ? data.withTags(Tags.of(tags)) : data.withoutTags(TagState.UNTAGGED);

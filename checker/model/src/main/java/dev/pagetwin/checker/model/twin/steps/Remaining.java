@@ -19,7 +19,7 @@ import dev.pagetwin.spec.state.Va;
  * for a way to finish all calls, and {@link #total} to see that each step of teardown frees something.
  *
  * <p>No measure is negative, or depends on the numbering of processes, pages and slots. The weights in {@link #work}
- * only steer the search: a poor one costs time, and changes no verdict.
+ * only steer the search: a poor weight costs time, but changes no verdict.
  */
 public final class Remaining {
     /** {@link #total} packs three numbers into a long. Each of the lower two gets this many bits. */
@@ -39,10 +39,14 @@ public final class Remaining {
                 held += 1 + mm.vmas().size() + mm.pins().size();
             }
         }
+        // From the most significant field to the least: held, work, and the slots.
         return (held << (2 * FIELD_BITS)) + ((long) work(m) << FIELD_BITS) + workOfSlots(m);
     }
 
-    /** Roughly the steps until the machine is idle; 0 exactly if {@link Finishing#unfinished} is empty. */
+    /**
+     * Roughly the steps until no call, folio lock, writeback or swapoff is in progress. The result is 0 exactly if
+     * {@link Finishing#unfinished} is empty.
+     */
     public static int work(Machine m) {
         int work = 0;
         for (int id = 0; id < m.bounds().mms(); id++) {
@@ -55,12 +59,15 @@ public final class Remaining {
                 // One step unlocks the folio. A migration must first restore its PTEs.
                 work++;
                 if (folio.lock() == FolioLock.MIGRATION) {
-                    work += m.entries(Pte.Migration.class, pte -> true);
+                    int migrationEntries = m.entries(Pte.Migration.class, pte -> true);
+                    work += migrationEntries;
                 }
             }
         }
         if (m.swapoffRunning()) {
-            work += 1 + workOfSlots(m) + m.entries(Pte.Swap.class, pte -> true);
+            // Swapoff replaces each swap entry and frees each slot, and then one more step ends it.
+            int swapEntries = m.entries(Pte.Swap.class, pte -> true);
+            work += 1 + workOfSlots(m) + swapEntries;
         }
         return work;
     }
@@ -82,11 +89,14 @@ public final class Remaining {
             return 2 * (vas - mprotect.next().index()) + (mprotect.clearing() ? 1 : 2);
         } else if (call instanceof Call.Moving mremap) {
             Va next = mremap.next();
-            // While PTEs move, the work falls as the next address rises. Otherwise it is more than at any address.
+            // While PTEs move, the work falls as the next address rises. When no PTEs are moving, next is null, and the
+            // work is higher than at any address.
             return 2 + vas + (next == null ? 1 + mm.ptes().size() : -next.index());
         } else if (call instanceof Call.SwappingIn fault) {
+            // A swap-in without a page needs one more step, to read the page.
             return fault.page() == null ? 3 : 2;
         } else if (call instanceof Call.Reserving fault) {
+            // A fault that reserves tag storage has a limited number of tries.
             return 2 + Storage.TRIES - fault.tries();
         }
         return call == null ? 0 : 1;

@@ -31,7 +31,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * call, from its lock to its unlock, and so does a swapoff.
  *
  * @param firstSteps for each step, the index of the first step of its call
- * @param overlaps a measure of how much the calls interleave: 0 if each runs without another's step between its own
+ * @param overlaps a measure of how much the calls interleave: 0 if each call runs to its end before another call takes
+ *     a step
  */
 public record StepGroups(List<Integer> firstSteps, int overlaps) {
     /** The kernel paths whose steps work on a folio that an earlier step has locked. */
@@ -79,7 +80,9 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
         for (int step = 0; step < ops.size(); step++) {
             Op op = Raced.without(ops.get(step));
             Work work = workOf(op, before);
+            // The first step of this step's call. A step that continues no call is its own first step.
             int first = work == null ? step : inProgress.getOrDefault(work, step);
+            // The call is resumed if it began earlier, and the previous step belongs to another call.
             boolean isResumed = first != step && firstSteps.get(step - 1) != first;
             overlaps += (isResumed ? 1 : 0) + countSuspendedCalls(first, inProgress);
             firstSteps.add(first);
@@ -105,7 +108,7 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
 
     /**
      * Counts the other calls that wait while the call that began at {@code firstStep} takes a step. Work on a folio is
-     * left out, since it suspends no system call. Such work counts as an overlap only when it is resumed.
+     * left out, since it suspends no system call. Work on a folio counts as an overlap only when it is resumed.
      */
     private static int countSuspendedCalls(int firstStep, Map<Work, Integer> inProgress) {
         return (int) inProgress.entrySet().stream()
@@ -113,10 +116,12 @@ public record StepGroups(List<Integer> firstSteps, int overlaps) {
                 .count();
     }
 
-    /** The work that a step may continue. */
+    /** The work that a step may continue, or null if the step can only begin a call or stand alone. */
     private static @Nullable Work workOf(Op op, Machine m) {
         OpKind kind = Ops.kindOf(op);
-        if (kind.rejections().contains(Rejection.NO_SUCH_CALL) && argument(op, "mm") instanceof MmId mm) {
+        // An operation that is rejected when the process has no call in progress must be a later step of a call.
+        boolean continuesCall = kind.rejections().contains(Rejection.NO_SUCH_CALL);
+        if (continuesCall && argument(op, "mm") instanceof MmId mm) {
             return new OfProcess(mm);
         }
         boolean readsForSwapoff = op instanceof Readahead && Finishing.counts(op, m);
