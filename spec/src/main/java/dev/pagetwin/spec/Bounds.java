@@ -23,12 +23,12 @@ import org.apiguardian.api.API;
  * @param data data values in use, from 0, at most 16
  * @param profile the design and configuration options
  * @param offsets pages of the shmem file, at most 1024; 0 is no file
- * @param order the largest order of a folio, 0 if every folio is one page. Presets scale it: the kernel's smallest
- *     large anonymous folio has order 2
+ * @param order the largest order of a folio, 0 if every folio is one page. Presets use smaller orders than the kernel,
+ *     whose smallest large anonymous folio has order 2
  * @param devices swap devices, at most 29, between which the slots are divided evenly, in order
  * @param cont {@code CONT_PTES}, a power of two; 0 disables contpte. Only the hardware monitors depend on it
- * @param regions data pages and the pages that hold their tags, where tag storage is managed; none if every page has
- *     fixed tag storage
+ * @param regions the regions of dynamic tag storage, each a range of data pages and the pages that hold their tags. The
+ *     list is empty if every page has fixed tag storage
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public record Bounds(
@@ -79,6 +79,7 @@ public record Bounds(
             throw new IllegalArgumentException("order=" + order + " is not 0 to " + MAX_ORDER + ", or exceeds pages");
         }
         check("devices", devices, MAX_DEVICES);
+        // Each device must get a whole number of the largest folios, which take 2^order slots each.
         if (devices > 1 && slots % (devices << order) != 0) {
             throw new IllegalArgumentException("devices=" + devices + " do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
@@ -92,7 +93,20 @@ public record Bounds(
 
     /** Bounds with one swap device, and without a shared file, large folios, contpte or dynamic tag storage. */
     public Bounds(int mms, int vas, int pages, int slots, int granules, int tags, int data, Profile profile) {
-        this(mms, vas, pages, slots, granules, tags, data, profile, 0, 0, 1, 0, List.of());
+        this(
+                mms,
+                vas,
+                pages,
+                slots,
+                granules,
+                tags,
+                data,
+                profile,
+                /* offsets= */ 0,
+                /* order= */ 0,
+                /* devices= */ 1,
+                /* cont= */ 0,
+                /* regions= */ List.of());
     }
 
     private static void check(String name, int value, int most) {

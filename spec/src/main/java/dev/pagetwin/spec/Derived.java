@@ -131,20 +131,21 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     }
 
     /**
-     * The folio's {@code _refcount}: mappings and pins of all its pages, calls in progress, and {@link #kept}. A pin
-     * and a PMD mapping each count once.
+     * The folio's {@code _refcount}: mappings and pins of all its pages, calls in progress, and the references of the
+     * caches and of LRU isolation ({@link #kept}). A pin and a PMD mapping each count once.
      */
     default int references(Pfn page) {
         int held = kept(page) + mappingsOfFolio(page) - mappingsWithoutRef(page) + pinsOfFolio(page);
         for (Pfn subpage : pagesOf(page)) {
+            // holds(): the references of the call in progress in that address space.
             held += mms().sum(mm -> mm.holds(subpage));
         }
         return held;
     }
 
     /**
-     * How many of the folio's page mappings hold no reference. A PMD mapping is stored as one PTE for each page, but
-     * holds a single reference, so all its PTEs but one count here.
+     * How many of the folio's page mappings hold no reference. A PMD mapping (a <em>leaf</em>) is stored as one PTE for
+     * each page, but holds a single reference, so all its PTEs but one count here.
      */
     default int mappingsWithoutRef(Pfn page) {
         Pfn head = head(page);
@@ -160,6 +161,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
     default int kept(Pfn page) {
         Folio folio = free(page) ? null : folio(page);
         int bySwapCache = folio != null && folio.cached() ? folio.pages() : 0;
+        // In the model, whoever locks a folio has also isolated it from the LRU.
         int byIsolation = folio != null && folio.locked() ? 1 : 0;
         int byPageCache = file().holds(page) ? 1 : 0;
         return bySwapCache + byIsolation + byPageCache;
@@ -172,7 +174,7 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return head == null || first == null ? null : head.plus(slot.index() - first.index());
     }
 
-    /** Whether a swap cache bypass read has claimed the slot. */
+    /** Whether a swap fault that bypasses the swap cache is reading the slot, which keeps other faults from it. */
     default boolean claimed(SlotId slot) {
         return mms().any(mm -> mm.call() instanceof Call.SwappingIn fault && fault.bypass() && readsSlot(fault, slot));
     }
@@ -184,7 +186,10 @@ public interface Derived extends CallQueries, TagStorageQueries, SwapDeviceQueri
         return page != null && pagesOf(page).stream().anyMatch(subpage -> subpage.index() - page.index() == distance);
     }
 
-    /** The shmem offset mapped at the address, or null: from the VMA or, if that is gone, from the page. */
+    /**
+     * The offset in the shmem file that the address maps, or null if it maps none. The offset normally comes from the
+     * VMA. While munmap has removed the VMA but not yet the PTE, it comes from the mapped page.
+     */
     default @Nullable Offset offset(MmId id, Va va) {
         Vma vma = mm(id).vmas().get(va);
         if (vma != null) {

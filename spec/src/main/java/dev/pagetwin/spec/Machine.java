@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param bounds the size
  * @param mms the address spaces that exist
  * @param file the shmem file
- * @param folios the allocations, by first page; a frame in none is free
+ * @param folios the allocated folios, by their head page; a frame that is in no folio is free
  * @param pages the content of every frame, blank for a free one
  * @param slots every swap slot
  * @param tagStore the saved tags of the slots
@@ -70,6 +70,7 @@ public record Machine(
         return Content.zero(bounds.granules());
     }
 
+    /** Whether the address space exists. */
     public boolean alive(MmId mm) {
         return mms.has(mm);
     }

@@ -16,13 +16,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Queries on dynamic tag storage: which block holds a page's tags, and which frames hold tags instead of data. A block
- * is identified by its first frame. Its users are the pages whose tags it holds. Its state is derived:
+ * is identified by its first frame. Its users are the pages whose tags it holds. A block is <em>claimed</em> while a
+ * reservation is trying to free it for tags. The state of a block is not stored, but derived:
  *
  * <table>
  * <caption>The states of a block</caption>
  * <tr><th>state</th><th>when</th><th>leaves by</th></tr>
- * <tr><td>free for data</td><td>no user, not claimed, no frame allocated</td><td>an allocation, of tagged pages too,
- *     {@code storage.reserve}</td></tr>
+ * <tr><td>free for data</td><td>no user, not claimed, no frame allocated</td><td>allocating one of its frames or a
+ * tagged page that needs it, {@code storage.reserve}</td></tr>
  * <tr><td>used for data</td><td>no user, not claimed, some frame allocated</td><td>its frames freed or migrated,
  *     {@code storage.reserve}</td></tr>
  * <tr><td>being claimed</td><td>no user, wanted by the {@code storage.reserve} in
@@ -82,6 +83,7 @@ public interface TagStorageQueries {
 
     /** Whether the page has tag storage now. If not, any tags it has are saved elsewhere. */
     default boolean hasStorage(Pfn page) {
+        // With Claim.ALWAYS, all tag storage is set aside at boot, so no page needs to reserve any.
         boolean carvedOut = bounds().profile().claim() == Claim.ALWAYS && taggable(page);
         return !managed() || carvedOut || page(page).reserved();
     }
@@ -144,6 +146,8 @@ public interface TagStorageQueries {
         if (block == null) {
             return false;
         }
+        // The profile says when the kernel takes tag storage away from data: at boot, while any tagged VMA exists, or
+        // only for the blocks that pages need.
         return switch (bounds().profile().claim()) {
             case ALWAYS -> true;
             case WHEN_TAGGED ->

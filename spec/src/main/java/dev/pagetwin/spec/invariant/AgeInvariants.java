@@ -23,7 +23,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * races with the step ({@code hasRace}) may make any PTE young.
  */
 final class AgeInvariants {
-    // A folio that stays young is never reclaimed, and one that turns old by itself is reclaimed while in use.
+    // If aging has no effect, a folio is never reclaimed. If a PTE turns old without aging, its folio may be reclaimed
+    // while in use.
     static final List<Invariant> ALL = List.of(Invariant.named("AccessFlagFollowsUse")
             .says("Aging a folio makes its PTEs old, nothing else does, and only an access makes an old PTE young.")
             .onKernels(KernelCheck.NEEDS_STEPS)
@@ -34,13 +35,16 @@ final class AgeInvariants {
 
     private AgeInvariants() {}
 
-    /** Checks that an aging step has made its PTE old. {@code MADV_COLD} skips a folio that others map too. */
+    /**
+     * Checks that an aging step has made its PTE old. {@code MADV_COLD} skips a folio that is mapped more than once.
+     */
     private static void checkAging(TakenStep step, Checks checks) {
         if (step.op() instanceof Age.Reference aging) {
             expectOld(step, aging.mm(), aging.va(), checks);
         } else if (step.op() instanceof Age.Cold advice) {
             Machine m = step.before();
             Pfn page = step.pageBefore(advice.mm(), advice.va());
+            // The folio is mapped once if it has as many PTEs as pages.
             if (page != null && m.mappingsOfFolio(page) == m.pagesOf(page).size()) {
                 expectOld(step, advice.mm(), advice.va(), checks);
             }
@@ -54,6 +58,7 @@ final class AgeInvariants {
 
     /** Checks that a PTE became old only if the step aged its folio, and young only if the step accessed it. */
     private static void checkChanges(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
+        // States are immutable, so the same object means that no PTE has changed.
         if (old.ptes() == now.ptes()) {
             return;
         }
@@ -63,7 +68,8 @@ final class AgeInvariants {
                     && entry.age() != was.age()
                     && entry.page().equals(was.page())) {
                 if (entry.age() == AccessFlag.OLD) {
-                    checks.expect(isSameFolio(step, agedPage(step, id), was.page()), id, va);
+                    boolean stepAgesFolio = isSameFolio(step, agedPage(step, id), was.page());
+                    checks.expect(stepAgesFolio, id, va);
                 } else if (entry.age() == AccessFlag.YOUNG && was.age() == AccessFlag.OLD) {
                     checks.expect(step.hasRace() || isSameFolio(step, accessedPage(step, id), was.page()), id, va);
                 }
@@ -89,17 +95,20 @@ final class AgeInvariants {
         if (access != null && access.mm().equals(id)) {
             return step.pageBefore(id, access.va());
         }
+        // A write fault that reuses the mapped page, and does not copy it, is an access too.
         PageFault fault = PageFault.reusing(step.op());
         if (fault != null && fault.mm().equals(id)) {
             return step.pageBefore(id, fault.va());
         }
-        // A failed discard restores its PTEs, and makes all of them young if one was.
+        // When reclaim fails to discard a large lazyfree folio, it restores the PTEs. If one of them was young, all of
+        // them become young.
         if (step.op() instanceof Batch.Discard discard && discard.mm().equals(id)) {
             return step.pageBefore(id, discard.va());
         }
         if (step.op() instanceof DirtyPte dirtying && dirtying.mm().equals(id)) {
             return step.pageBefore(id, dirtying.va());
         }
+        // A store that races with MADV_COLD accesses the folio that is being aged.
         return step.op() instanceof Age.Cold advice && advice.races() ? agedPage(step, id) : null;
     }
 

@@ -26,7 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Checks that the <em>expected content</em> changes only as the program requests. The expected content of a page is the
  * data and tags last stored there. The state keeps it in the {@code ghost} maps, and {@link Machine#stored} reads it.
- * {@link ContentInvariants} compares memory with it, and so would miss an operation that gets both wrong alike.
+ * {@link ContentInvariants} only compares memory with the expected content. It would miss an operation that makes the
+ * same mistake in both.
  *
  * <p>One instance checks one step, in two directions: what the step was asked to change has changed, and each change
  * has a cause in the step. Unchanged parts of a state are the same objects, so {@code ==} skips them.
@@ -75,6 +76,7 @@ final class ContentChanges {
 
     /** Checks that a store has reached both the page and the expected content. */
     private void checkStore(MemoryAccess memoryAccess) {
+        // The change that the access makes to the content; null for a load.
         UnaryOperator<Content> store = memoryAccess.store();
         if (store != null) {
             Content expected = store.apply(before.stored(memoryAccess.mm(), memoryAccess.va()));
@@ -91,8 +93,8 @@ final class ContentChanges {
     }
 
     /**
-     * Checks that a finished zap has left no PTE in its range, and that the child of a fork has the right content at
-     * each address that this step has passed.
+     * Checks the effect of a call in progress. A finished zap (an unmapping of a range) must have left no PTE there.
+     * For a fork, the child must have the right content at each address that this step has processed.
      */
     private void checkCall(MmId id, Mm now) {
         Call call = step.call(id);
@@ -100,7 +102,7 @@ final class ContentChanges {
             boolean isEmpty = now.ptes().keys().stream().noneMatch(va -> va.isBetween(zap.first(), zap.last()));
             checks.expect(isEmpty, id, zap.first());
         } else if (call instanceof Call.Forking fork && !step.failed()) {
-            // The step has passed the addresses up to the fork's next PTE, or all of them if the fork has ended.
+            // The step has processed the addresses up to the fork's next PTE, or all of them if the fork has ended.
             int end = now.call() instanceof Call.Forking rest
                     ? rest.next().index()
                     : after.bounds().vas();
@@ -133,7 +135,10 @@ final class ContentChanges {
         }
     }
 
-    /** Checks the cause of each change to a private page, and of each page that became discardable. */
+    /**
+     * Checks that each change to a private page has a cause. A page that becomes <em>discardable</em>, so that reclaim
+     * may replace it with zeroes, needs a cause too.
+     */
     private void checkPrivateChanges(MmId id, Mm old, Mm now) {
         if (old.ghost() == now.ghost()) {
             return;
@@ -170,12 +175,14 @@ final class ContentChanges {
      */
     private boolean isCarriedOver(MmId id, Va va) {
         if (!(step.call(id) instanceof Call.Moving move)) {
+            // Without an mremap, the only source is a parent that is forking this address space.
             MmId parent = before.mms()
                     .first(mm -> mm.call() instanceof Call.Forking fork
                             && fork.child().equals(id));
             return parent != null && readsAlike(before.stored(parent, va), after.stored(id, va));
         }
         int distance = MoveRanges.distance(move);
+        // The address is the source or the destination of the move. Find the source.
         Va from = va.isIn(move.to(), move.size()) ? va.plus(-distance) : va;
         return MoveRanges.isMoved(move, from)
                 && readsAlike(privateContent(before.mm(id), from), privateContent(after.mm(id), from.plus(distance)));
@@ -188,6 +195,7 @@ final class ContentChanges {
         }
         Call call = step.call(id);
         boolean isZapped = call instanceof Call.Zapping zap && va.isBetween(zap.first(), zap.last());
+        // While next() is null, mremap is still unmapping its destination and any truncated tail.
         boolean isUnmappedByMremap =
                 call instanceof Call.Moving move && move.next() == null && MoveRanges.isUnmapped(move, va);
         boolean isReplaced = step.op() instanceof ReplaceFolio replace

@@ -12,12 +12,13 @@ import java.util.List;
  * The central invariants: user space reads the data and tags that it last stored, and nothing else.
  *
  * <p>Beside memory, the state keeps the <em>expected content</em> of each page (its {@code ghost}): the data and tags
- * last stored there. {@link PteWalker} visits each PTE with that content, which the rules call {@code stored}, and they
- * compare it with what the PTE leads to. For a page that is not present, {@code restored} is what a fault would bring
- * back.
+ * last stored there. {@link PteWalker} visits each PTE with that content, which the rules call {@code stored}. The
+ * rules compare it with the page that the PTE maps. For a page that is not present, {@code restored} is what a fault
+ * would bring back.
  *
- * <p>{@code checks.expect(holds, mm, va)} records one check. Its location fills {@code {0}} and {@code {1}} in the
- * harm. A page of the shmem file belongs to no single process, so its owner is given as "somebody".
+ * <p>{@code checks.expect(holds, mm, va)} records one check. If it fails, {@code mm} and {@code va} replace {@code {0}}
+ * and {@code {1}} in the message that {@code harm} or {@code risk} gives. A page of the shmem file belongs to no single
+ * process, so its owner is given as "somebody". A PTE <em>exposes</em> tags if it is tagged and accessible.
  */
 final class ContentInvariants {
     static final List<Invariant> ALL = List.of(
@@ -95,7 +96,8 @@ final class ContentInvariants {
                         PteWalker.present(m, (mm, va, entry, stored) -> {
                             if (!entry.exposesTags()) {
                                 Page page = m.page(entry.page());
-                                // NoStaleTags checks for another owner's tags.
+                                // A page without PG_mte_tagged has zero tags, which must be the expected tags. A page
+                                // with the flag is checked by NoStaleTags.
                                 checks.expect(page.tagged() || page.tags().equals(stored.tags()), mm, va);
                             }
                         });
@@ -112,7 +114,7 @@ final class ContentInvariants {
                                 .saved()
                                 .forEach((slot, tags) ->
                                         checks.expect(m.slot(slot).state() == SlotState.IN_USE, slot));
-                        // A design reports the tags that it keeps for no slot at all.
+                        // A design (the code under test that saves tags) reports any tags that belong to no slot.
                         List<String> leaked = accounting.leakedTags();
                         checks.expect(leaked.isEmpty(), leaked.isEmpty() ? "" : leaked.get(0));
                     }),
@@ -137,7 +139,7 @@ final class ContentInvariants {
                         });
                     }),
 
-            // The zero page reads as zero, data and tags, so it is right only where that was last stored.
+            // The zero page has zero data and zero tags, so it must not replace any other content.
             Invariant.named("ZeroPageReadsZero")
                     .says("The zero page is mapped only where the expected data and tags are zero.")
                     .harm("{0} reads zeroes at {1} instead of its content")

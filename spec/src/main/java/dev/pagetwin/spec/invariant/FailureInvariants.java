@@ -34,8 +34,8 @@ import java.util.Objects;
  */
 final class FailureInvariants {
     static final List<Invariant> ALL = List.of(
-            // The holder of a reference may still use the page. Without a cause, a step that gives up would do so
-            // forever.
+            // A step must not take a folio from a holder, who may still use it. And a step that could give up without a
+            // cause might do so forever.
             Invariant.named("StepGivesUpOnConflict")
                     .says(
                             "Taking a folio away fails exactly if it is in use or an allocation fails, and a fault retries only if its PTEs no longer match its folio.")
@@ -62,7 +62,7 @@ final class FailureInvariants {
             checks.expect(step.failed() == (split.busy() || isMappedOrHeld(m, split.page())), split.page());
         } else if (op instanceof Ksm.Protect merge) {
             checks.expect(
-                    step.failed() == (merge.busy() || mapsHeldPage(m, merge.mm(), merge.va(), 1)),
+                    step.failed() == (merge.busy() || mapsHeldPage(m, merge.mm(), merge.va(), /* len= */ 1)),
                     merge.mm(),
                     merge.va());
         } else if (op instanceof Collapse collapse && collapse.page() != null) {
@@ -112,7 +112,8 @@ final class FailureInvariants {
     }
 
     /**
-     * An unmap may fail with EBUSY only for a pinned page. Writing a shmem page gives ENOSPC exactly without a slot.
+     * An unmap may fail with EBUSY only if its page is pinned. Writing a shmem page to swap must fail with ENOSPC
+     * exactly if the operation has no swap slot.
      */
     private static void checkUnmap(TakenStep step, Checks checks) {
         if (step.op() instanceof Migrate.Unmap unmap) {
@@ -128,12 +129,13 @@ final class FailureInvariants {
 
     /**
      * A step that saves tags must fail with ENOMEM exactly if an allocation failure was injected. A design (the code
-     * under test that keeps the tags) may allocate more or less often. {@code Refinement} has then already adjusted the
-     * injected failure to the design's result.
+     * under test that keeps the tags) may allocate more or less often than Linux. In that case {@code Refinement} has
+     * already changed the operation's injected failure to match the design's result.
      */
     private static void checkSave(TakenStep step, Checks checks) {
         boolean hasNoMemory = step.failedWith(Errno.ENOMEM);
         if (step.op() instanceof Reclaim.Unmap unmap) {
+            // An unmap allocates in swap_duplicate (dup) and for the tags (tagalloc). nth() == 0 injects nothing.
             boolean isInjected = unmap.dup().nth() > 0 || failsWithin(unmap.tagalloc(), 1);
             checks.expect(hasNoMemory == isInjected, unmap.mm(), unmap.va());
         } else if (step.op() instanceof Reclaim.Writeback write) {
@@ -141,7 +143,7 @@ final class FailureInvariants {
             int tagged = (int) before.pagesOf(write.page()).stream()
                     .filter(page -> before.page(page).tagged())
                     .count();
-            // A design may also allocate for a folio without tags.
+            // Linux allocates once for each tagged page. A design may also allocate for a folio without tags.
             checks.expect(hasNoMemory == failsWithin(write.tagalloc(), Math.max(1, tagged)), write.page());
         } else if (step.op() instanceof Pageout.Writepage write) {
             checks.expect(hasNoMemory == failsWithin(write.tagalloc(), 1), write.page());
@@ -196,17 +198,18 @@ final class FailureInvariants {
                 boolean pteChanged = entry == null || !entry.page().equals(fault.from()) || entry.prot() != Prot.RO;
                 checks.expect(pteChanged, id, fault.va());
             } else if (old.call() instanceof Call.SwappingIn fault && fault.page() != null && now.call() == null) {
-                checks.expect(!isUndisturbed(step.before(), old, fault), id, fault.va());
+                checks.expect(!canStillMap(step.before(), old, fault), id, fault.va());
             }
         });
     }
 
     /**
-     * Whether a swap fault can still map its page. A folio that nobody maps yet is mapped whole, so then all its pages
-     * need matching swap entries in one VMA.
+     * Whether a swap fault can still map its page: the swap entry and the swap cache are as the fault found them. If
+     * nobody maps the folio yet, the fault maps all its pages, so each of them needs a matching swap entry in the same
+     * VMA.
      */
-    private static boolean isUndisturbed(Machine m, Mm mm, Call.SwappingIn fault) {
-        Pfn page = fault.held();
+    private static boolean canStillMap(Machine m, Mm mm, Call.SwappingIn fault) {
+        Pfn page = fault.held(); // the page that the fault has read or found
         Pte.Swap entry = mm.swap(fault.va());
         if (entry == null || (!fault.bypass() && !Objects.equals(fault.slot(), m.slotOf(page)))) {
             return false;

@@ -17,8 +17,8 @@ import java.util.Set;
  *
  * @param sentence the property in one positive sentence
  * @param harm the user-visible effect of a violation, with {@code {0}} and {@code {1}} for its location; empty if there
- *     is no immediate effect. It heads a report, so it must be true of every run that breaks the property: it names no
- *     call or store
+ *     is no immediate effect. This text is the headline of a report, so it must be true of every run that breaks the
+ *     property. Therefore it must not name a particular system call or store
  * @param risk like {@code harm}, for damage that has not happened yet but may follow; empty if none
  * @param onKernels how the property is checked on a real kernel, or why it is not
  */
@@ -33,9 +33,9 @@ public record Invariant(
     /** A fact about an invariant that changes how it is tested. */
     public enum Attribute {
         /**
-         * The rule counts the holders of each page or slot, which takes quadratic time, and reads nothing that a design
-         * may choose. The checker skips such rules in a large state if it already knows that the mappings and counters
-         * equal the specification's.
+         * The rule counts the users of each page or swap slot, which takes quadratic time. It reads only mappings and
+         * counters, which do not depend on the design under test. So in a large state, the checker skips the rule if it
+         * already knows that the mappings and counters equal those of the specification.
          */
         COUNTS_HOLDERS,
         /** A violation may leak memory, so its replay on a kernel includes the slow leak check. */
@@ -56,8 +56,8 @@ public record Invariant(
     }
 
     /**
-     * The rule of a property of steps. It runs for each transition of a search, so it should pass over what has not
-     * changed.
+     * The rule of a property of steps. It runs for each transition of a search, so it should skip the parts of the
+     * state that have not changed.
      */
     @FunctionalInterface
     public non-sealed interface StepRule extends Rule {
@@ -75,7 +75,7 @@ public record Invariant(
         }
     }
 
-    /** Applies the rule to a step, if it is about steps. A rejected step has not happened. */
+    /** Applies the rule to a step, if it is about steps. A rejected step is skipped, since it has not happened. */
     public void judge(TakenStep step, Checks checks) {
         if (rule instanceof StepRule stepRule && !(step.result() instanceof Result.Rejected)) {
             stepRule.judge(step, checks);
@@ -83,7 +83,7 @@ public record Invariant(
     }
 
     static Builder named(String name) {
-        return new Builder(name, "", "", "", Set.of());
+        return new Builder(name, /* sentence= */ "", /* harm= */ "", /* risk= */ "", Set.of());
     }
 
     /** A declaration in progress. Each method sets the component of {@link Invariant} that it is named after. */
@@ -109,7 +109,10 @@ public record Invariant(
         }
     }
 
-    /** The end of a declaration. Only {@link Builder#onKernels} leads here, so that the compiler asks for it. */
+    /**
+     * The end of a declaration, which takes the rule. Only {@link Builder#onKernels} returns this type, so a
+     * declaration without {@code onKernels} does not compile.
+     */
     interface LastStep {
         Invariant withRule(Rule rule);
 

@@ -25,7 +25,8 @@ import java.util.Objects;
 /**
  * Checks that a step respects the locks that others hold. The model has no lock variables. A {@link Call} in progress
  * stands for {@code mmap_lock} and perhaps a page table lock, {@link FolioLock} names the holder of a folio's lock, and
- * a swapoff owns its swap device. So the check is that whatever these protect has not changed.
+ * a swapoff owns its swap device. So this class checks that a step does not change the data that one of these implied
+ * locks protects.
  */
 final class LockInvariants {
     static final List<Invariant> ALL = List.of(Invariant.named("LocksExcludeOthers")
@@ -36,7 +37,7 @@ final class LockInvariants {
                 step.forChangedMms((id, old, now) -> checkCall(id, old, now, checks));
                 checkSwapDevices(step, checks);
                 if (step.op() instanceof Unuse unuse) {
-                    // Swapoff takes mmap_lock for reading, though it is no call of the process.
+                    // Swapoff takes mmap_lock for reading, though the model has no Call for it.
                     checks.expect(!step.before().writeLocked(unuse.mm()), unuse.mm());
                 }
                 if (step.before().folios() != step.after().folios()) {
@@ -56,6 +57,7 @@ final class LockInvariants {
         if (call == null) {
             return;
         }
+        // The call has ended, or goes on. A swap fault has two stages, SwappingIn and then Installing.
         boolean isSameCall = next == null
                 || next.getClass() == call.getClass()
                 || call instanceof Call.SwappingIn && next instanceof Call.Installing;
@@ -70,8 +72,9 @@ final class LockInvariants {
     }
 
     /**
-     * A folio that stays locked keeps its lock holder, unless that passes the lock on to its next stage. Only the
-     * holder may change the folio's slot, or clear its dirty or lazyfree flag.
+     * Checks a folio that is locked both before and after the step. The lock must keep its holder, except that pageout
+     * and migration may hand it to their next stage. Only the holder may change the folio's swap slot, or clear its
+     * dirty or lazyfree flag.
      */
     private static void checkFolio(TakenStep step, Pfn head, Folio old, Checks checks) {
         Folio now = step.after().folios().get(head);
@@ -80,14 +83,15 @@ final class LockInvariants {
         }
         boolean passesLockOn = (old.lock() == FolioLock.PAGEOUT && step.op() instanceof Pageout.Writepage)
                 || (old.lock() == FolioLock.MIGRATION && step.op() instanceof SoftOffline);
+        boolean keepsHolder = now.lock() == old.lock();
         boolean isHoldersStep = step.op() instanceof Reclaim.Writeback || step.op() instanceof Migrate.Move;
         boolean isUndisturbed = Objects.equals(old.slot(), now.slot())
                 && (now.dirty() || !old.dirty())
                 && (now.lazyFree() || !old.lazyFree());
-        checks.expect(passesLockOn || now.lock() == old.lock() && (isHoldersStep || isUndisturbed), head);
+        checks.expect(passesLockOn || (keepsHolder && (isHoldersStep || isUndisturbed)), head);
     }
 
-    /** A swapoff has its device from its start to its end, and one runs at a time. */
+    /** A swapoff owns its swap device from start to end, and only one swapoff runs at a time. */
     private static void checkSwapDevices(TakenStep step, Checks checks) {
         IdMap<SwapDeviceId, SwapDeviceState> devices = step.before().devices();
         if (step.op() instanceof Swapoff call) {

@@ -15,6 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Invariants of PMD mappings and of mappings of shmem. The model stores a PMD mapping as a <em>leaf</em> at its first
  * address, plus one PTE for each of its pages, so those PTEs must agree.
+ *
+ * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check. Only a
+ * shared VMA has an {@code offset} in the shmem file.
  */
 final class MappingInvariants {
     static final List<Invariant> ALL = List.of(
@@ -40,6 +43,8 @@ final class MappingInvariants {
                                     var offset = vma.offset();
                                     var page = mm.page(va);
                                     if (offset != null && page != null) {
+                                        // A migration entry still names the old page after the page cache has got the
+                                        // new page, so compare the page that the entry will map.
                                         checks.expect(
                                                 Objects.equals(
                                                         m.migrationTarget(page),
@@ -58,6 +63,7 @@ final class MappingInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.file().entries().forEach((offset, entry) -> {
                             if (entry instanceof FileEntry.Swapped s) {
+                                // users() is the swap count.
                                 checks.expect(m.users(s.slot()) == 1, offset);
                             }
                         });
@@ -91,7 +97,7 @@ final class MappingInvariants {
         Pte pte = mm.ptes().at(first);
         for (int i = 1; i < pages; i++) {
             Va va = first.plus(i);
-            if (!advanced(pte, i).equals(mm.ptes().get(va))
+            if (!withPageAdvanced(pte, i).equals(mm.ptes().get(va))
                     || !Objects.equals(mm.vmas().get(first), mm.vmas().get(va))) {
                 return false;
             }
@@ -99,8 +105,8 @@ final class MappingInvariants {
         return true;
     }
 
-    /** The same PTE, advanced by {@code pages} pages. */
-    private static Pte advanced(Pte pte, int pages) {
+    /** Returns a copy of the PTE that maps the frame {@code pages} frames further on. */
+    private static Pte withPageAdvanced(Pte pte, int pages) {
         if (pte instanceof Pte.Present p) {
             return new Pte.Present(p.page().plus(pages), p.prot(), p.tagged(), p.dirty(), p.age(), p.waits());
         }

@@ -35,9 +35,11 @@ record MemoryAccess(
         if (access == null) {
             access = store(step.op(), step.before().bounds().granules());
         }
+        // An access counts only if its address space exists both before and after the step.
         return access != null && step.before().alive(access.mm) && step.after().alive(access.mm) ? access : null;
     }
 
+    /** Returns the load that the operation makes, or null if it makes none. */
     private static @Nullable MemoryAccess load(Op op) {
         if (op instanceof Load load) {
             return dataLoad(load.mm(), load.va());
@@ -48,9 +50,13 @@ record MemoryAccess(
         if (op instanceof Smmu.Touch load) {
             return dataLoad(load.mm(), load.va());
         }
-        return op instanceof Ldg load ? new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, null) : null;
+        // LDG is the instruction that loads a tag.
+        return op instanceof Ldg load
+                ? new MemoryAccess(load.mm(), load.va(), /* isTagAccess= */ true, /* store= */ null)
+                : null;
     }
 
+    /** Returns the store that the operation makes, or null. A page has {@code granules} tags. */
     private static @Nullable MemoryAccess store(Op op, int granules) {
         if (op instanceof Store store) {
             return dataStore(store.mm(), store.va(), store.data());
@@ -84,10 +90,10 @@ record MemoryAccess(
     }
 
     private static MemoryAccess dataLoad(MmId mm, Va va) {
-        return new MemoryAccess(mm, va, /* isTagAccess= */ false, null);
+        return new MemoryAccess(mm, va, /* isTagAccess= */ false, /* store= */ null);
     }
 
-    /** Like a tag store, this cancels {@code MADV_FREE}. */
+    /** Every store, of data or of tags, cancels {@code MADV_FREE}: the content is no longer discardable. */
     private static MemoryAccess dataStore(MmId mm, Va va, int data) {
         return new MemoryAccess(
                 mm, va, /* isTagAccess= */ false, old -> new Content(data, old.tags(), /* discardable= */ false));

@@ -14,7 +14,8 @@ import java.util.List;
  * and exempt.
  *
  * <p>{@link PteWalker} visits the PTEs of one kind. {@code m.migrationTarget(page)} is the page that a migration entry
- * will map, and {@code m.users(slot)} is the swap count.
+ * will map, and {@code m.users(slot)} is the swap count. {@code checks.expect(holds, mm, va)} records one check. If it
+ * fails, {@code mm} and {@code va} replace {@code {0}} and {@code {1}} in the text of {@code risk} or {@code harm}.
  */
 final class OwnershipInvariants {
     static final List<Invariant> ALL = List.of(
@@ -69,6 +70,7 @@ final class OwnershipInvariants {
                         });
                         PteWalker.swapped(m, (mm, va, entry, stored) -> {
                             if (entry.exclusive()) {
+                                // If the slot's page is in the swap cache, its PTEs are owners too.
                                 Pfn cached = m.cachedAt(entry.slot());
                                 int owners = cached == null ? m.users(entry.slot()) : countOwners(m, cached);
                                 checks.expect(owners == 1, mm, va);
@@ -98,6 +100,7 @@ final class OwnershipInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms()
                                 .forEach((id, mm) -> mm.pins().forEach((va, pin) -> {
+                                    // placed(): the process has neither unmapped nor moved the address.
                                     if (pin.placed()) {
                                         Pte.Present entry = mm.present(va);
                                         checks.expect(
@@ -108,7 +111,7 @@ final class OwnershipInvariants {
 
     private OwnershipInvariants() {}
 
-    /** Present mappings plus migration entries. */
+    /** The number of present PTEs and migration entries for the page. */
     private static int countMappings(Machine m, Pfn page) {
         return m.mappings(page)
                 + m.entries(

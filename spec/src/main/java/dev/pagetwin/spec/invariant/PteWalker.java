@@ -77,6 +77,8 @@ final class PteWalker {
                 visitor.visit(id, fault.va(), m.page(fault.page()), m.stored(id, fault.va()));
             }
         });
+        // A shmem page belongs to no single process, so reports call its owner "somebody". The ghost of the file is the
+        // content that was last stored.
         m.file().entries().forEach((offset, entry) -> {
             Content stored = m.file().ghost().at(offset);
             if (entry instanceof FileEntry.Resident r) {
@@ -88,8 +90,9 @@ final class PteWalker {
     }
 
     /**
-     * What a swap-in would find: the swap cache page or else the device's data, with the page's tags or else the saved
-     * ones.
+     * Returns the page as a swap-in would restore it. The data comes from the swap cache page, or from the device if
+     * there is no such page. The tags come from the swap cache page if that page is tagged, and otherwise from the
+     * slot's saved tags.
      */
     private static Page afterSwapIn(Machine m, SlotId slot) {
         Pfn cached = m.cachedAt(slot);

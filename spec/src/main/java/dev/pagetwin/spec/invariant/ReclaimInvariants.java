@@ -22,11 +22,13 @@ import java.util.List;
 /**
  * Invariants of the steps of reclaim: it writes a dirty page back before it frees it, leaves mlocked pages alone, and
  * takes only available swap slots. Below, {@code users(slot)} is the swap count, and a folio is {@code cached} if it is
- * in the swap cache.
+ * in the swap cache. A page is <em>given up</em> if no swap entry refers to its slot, and the page has also lost the
+ * slot or all its mappings.
  */
 final class ReclaimInvariants {
     static final List<Invariant> ALL = List.of(
-            // NoLostData cannot see a missing write, because the model keeps no second copy of a swap cache page.
+            // The invariant NoLostData cannot see a missing write: while a page is in the swap cache, the model does
+            // not keep its older copy on the device.
             Invariant.named("DirtyPageIsWrittenBack")
                     .says(
                             "A page that is newer than its copy in swap stays dirty until it is unmapped and written back, or given up.")
@@ -38,7 +40,8 @@ final class ReclaimInvariants {
                     .checkedOnSteps((step, checks) ->
                             step.forChangedMms((id, old, now) -> checkMlocked(step, id, old, now, checks))),
 
-            // swapoff makes one pass, and a slot in the swap slot cache still has its last owner's saved tags.
+            // Swapoff scans its device only once, so it would miss a slot that is allocated meanwhile. And a slot in
+            // the swap slot cache is not free yet: it still has the saved tags of its last owner.
             Invariant.named("NewSlotWasAvailable")
                     .says(
                             "A page gets a swap slot that was free, on the enabled swap device of highest priority that has room.")
@@ -47,6 +50,7 @@ final class ReclaimInvariants {
 
     private ReclaimInvariants() {}
 
+    /** An mlocked page must not be swapped out. It may lose its PTE only by mremap or by a punched hole. */
     private static void checkMlocked(TakenStep step, MmId id, Mm old, Mm now, Checks checks) {
         old.vmas().forEach((va, vma) -> {
             if (vma.locked() && old.present(va) != null) {
@@ -57,7 +61,7 @@ final class ReclaimInvariants {
         });
     }
 
-    /** The pages whose folio is dirty: by its flag, by a PTE, or by a tracer that is about to set the flag. */
+    /** The pages whose folio is dirty: by its flag, by a PTE, or by a ptrace write that is about to set the flag. */
     static BitSet dirtyPages(Machine m) {
         BitSet dirty = new BitSet();
         m.folios().forEach((head, folio) -> {
@@ -78,6 +82,7 @@ final class ReclaimInvariants {
         return dirty;
     }
 
+    /** Adds all pages of the page's folio to the set. */
     private static void addFolio(Machine m, Pfn page, BitSet pages) {
         if (!pages.get(page.index()) && !m.free(page)) {
             int head = m.head(page).index();
@@ -88,6 +93,7 @@ final class ReclaimInvariants {
     private static void checkDirtyPages(TakenStep step, Checks checks) {
         Machine before = step.before();
         Machine after = step.after();
+        // Nothing is to be checked if the state is unchanged, or if the swap cache is empty in both states.
         if (before == after
                 || (!before.folios().any(Folio::cached) && !after.folios().any(Folio::cached))) {
             return;
@@ -107,6 +113,7 @@ final class ReclaimInvariants {
             } else if (isNewerThanSwap(before, page)
                     || before.page(page).data() != after.page(page).data()) {
                 // The page differs from its copy in swap. Unless it is given up or written now, it must stay dirty.
+                // If the step has migrated the page, the destination takes its place.
                 Pfn currentPage = after.migrationTarget(page);
                 boolean isGivenUp =
                         after.users(slot) == 0 && (after.slotOf(currentPage) == null || !isMapped(after, page));
@@ -124,6 +131,7 @@ final class ReclaimInvariants {
         if (m.free(page)) {
             return false;
         }
+        // A ptrace write in progress (Poking) is about to set the dirty flag.
         if (m.folio(page).dirty()
                 || m.mms()
                         .any(mm -> mm.call() instanceof Call.Poking tracer
@@ -163,7 +171,7 @@ final class ReclaimInvariants {
             step.after().slots().forEach((id, slot) -> {
                 SlotState old = before.slot(id).state();
                 if (slot.state() == SlotState.IN_USE && old != SlotState.IN_USE) {
-                    checks.expect(isAvailable(before, id) && !passesOverADevice(step, id), id);
+                    checks.expect(isAvailable(before, id) && !skipsHigherPriorityDevice(step, id), id);
                 }
             });
         }
@@ -174,10 +182,10 @@ final class ReclaimInvariants {
     }
 
     /**
-     * Whether the step took this slot although a device of higher priority had a free one. A large folio may do so,
-     * because it needs contiguous slots.
+     * Whether the step took this slot although a device of higher priority (a lower index) had a free slot. The slots
+     * of a large folio do not count, because the other device may have lacked contiguous slots.
      */
-    private static boolean passesOverADevice(TakenStep step, SlotId slot) {
+    private static boolean skipsHigherPriorityDevice(TakenStep step, SlotId slot) {
         Bounds bounds = step.before().bounds();
         int device = bounds.swapDeviceOf(slot).index();
         return device > 0

@@ -18,23 +18,25 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Checks the two decisions that depend on whether a folio is shared. A write fault must reuse a page that nobody else
- * has, and copy one that somebody has. {@code MADV_FREE} must make a folio lazyfree, so that reclaim may discard it,
- * exactly if no other process can lose data by that.
+ * Checks the two decisions that depend on whether a folio is shared. A write fault must reuse a page that has no other
+ * user, and must copy a page that has another user. {@code MADV_FREE} must make a folio lazyfree, so that reclaim may
+ * discard it, exactly if no other process can lose data by that.
  *
  * <p>Here an <em>owner</em> needs the folio's content. A <em>user</em> is an owner, or merely holds a lock or a
  * reference.
  */
 final class SharingInvariants {
     static final List<Invariant> ALL = List.of(
-            // A reuse of a shared page shows a store to others. A needless copy leaves a device with the old page.
+            // Reusing a shared page would show the store to other processes. Copying an unshared page would leave a
+            // device that has pinned it with the old page.
             Invariant.named("OnlySharedPageIsCopied")
                     .says(
                             "A write or unshare fault reuses a page only if nobody else refers to it, and copies a small page only if somebody does.")
                     .onKernels(KernelCheck.NEEDS_STEPS)
                     .checkedOnSteps(SharingInvariants::checkFault),
 
-            // The expected content allows either outcome, so only this rule sees an advice that is ignored.
+            // After MADV_FREE a page may keep its content or become zero. So the content invariants cannot notice that
+            // the advice was ignored, and only this rule does.
             Invariant.named("MadvFreeMarksOwnFolio")
                     .says(
                             "MADV_FREE makes a whole, unlocked folio lazyfree exactly if nobody else has it, or only through dirty PTEs.")
@@ -50,6 +52,7 @@ final class SharingInvariants {
     private SharingInvariants() {}
 
     private static void checkFault(TakenStep step, Checks checks) {
+        // With busy(), a transient reference is injected, which is reason enough for a copy.
         Op op = step.op();
         PageFault reuse = PageFault.reusing(op);
         if (reuse != null) {
@@ -104,9 +107,9 @@ final class SharingInvariants {
     }
 
     /**
-     * Whether every PTE of another process for the folio is dirty, and the folio itself is neither dirty, in the swap
-     * cache nor KSM. Linux then makes it lazyfree though it is shared, since those dirty PTEs keep reclaim from
-     * discarding it.
+     * Whether the folio may become lazyfree although other processes map it. Linux allows that if all their PTEs are
+     * dirty, since a dirty PTE keeps reclaim from discarding the folio. The folio itself must be clean, not in the swap
+     * cache, and not a KSM page.
      */
     private static boolean isProtectedByOthersDirtyPtes(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
@@ -123,8 +126,8 @@ final class SharingInvariants {
     }
 
     /**
-     * Whether another process, a swap entry, KSM or the swap device needs the folio's content. A former KSM page may be
-     * at two addresses of one process.
+     * Whether another process, a swap entry, KSM or the swap device needs the folio's content. A second mapping in the
+     * same process counts as another owner too. That happens with a former KSM page.
      */
     private static boolean hasOtherOwner(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
@@ -132,7 +135,9 @@ final class SharingInvariants {
         int ownMappings = m.mm(mm)
                 .ptes()
                 .count(Pte.Present.class, pte -> m.head(pte.page()).equals(head));
-        if (folio.ksm() || folio.writeback() || m.mappingsOfFolio(page) > Math.min(ownMappings, folio.pages())) {
+        // One owner accounts for at most one PTE per page.
+        int ptesOfOneOwner = Math.min(ownMappings, folio.pages());
+        if (folio.ksm() || folio.writeback() || m.mappingsOfFolio(page) > ptesOfOneOwner) {
             return true;
         }
         for (Pfn subpage : m.pagesOf(page)) {

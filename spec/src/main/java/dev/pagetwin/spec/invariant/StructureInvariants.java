@@ -27,6 +27,9 @@ import java.util.List;
  * Invariants of the model's own representation: the fields of a folio, a swap slot or an address space fit together.
  * They catch an operation that builds a state without meaning, such as a KSM page that is large. Real kernels are not
  * checked for them.
+ *
+ * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
+ * {@code accounting} has the reference counts and map counts.
  */
 final class StructureInvariants {
     private static final KernelCheck MODEL_ONLY = KernelCheck.none("it describes the model's representation");
@@ -62,7 +65,7 @@ final class StructureInvariants {
                     .onKernels(MODEL_ONLY)
                     .checkedBy((m, accounting, checks) -> m.mms().forEach((id, mm) -> checkAges(m, id, mm, checks))),
 
-            // This is arm64's mechanism. Refinement lets a design keep its tags in another way.
+            // This describes how arm64 keeps tags. A design under test may keep them in another way.
             Invariant.named("TagStateIsWellFormed")
                     .says(
                             "Only tagged pages hold tags, only taggable pages reserve storage, and a clean swap cache page has its tags saved.")
@@ -82,8 +85,9 @@ final class StructureInvariants {
     }
 
     /**
-     * Whether the holder of the folio's lock fits its state. Only migration has a destination ({@code to}), khugepaged
-     * locks exactly the folios that it collapses, reclaim works in the swap cache, and pageout on shmem.
+     * Whether the holder of the folio's lock fits the folio's state. A folio with a migration destination ({@code to})
+     * must be locked by migration, and must have left the swap cache once the destination has replaced it. Khugepaged
+     * locks exactly the folios that it collapses. Reclaim locks only swap cache folios, and pageout only shmem folios.
      */
     private static boolean lockFits(Machine m, Pfn head, Folio folio) {
         if (folio.to() != null) {
@@ -123,13 +127,17 @@ final class StructureInvariants {
         return !(folio.lazyFree() && folio.cached()) && !(folio.ksm() && folio.large());
     }
 
-    /** Whether no page is in a second folio, is mapped after migration has copied it, or is wrongly exclusive. */
+    /**
+     * Whether each page of the folio is in order: it belongs to no second folio, it is not mapped once migration has
+     * copied it, and it is exclusive only if it is a private page with an owner.
+     */
     private static boolean pagesFit(Machine m, Accounting accounting, Pfn head, Folio folio) {
         boolean isCopied = folio.to() != null && !folio.awaitsCopy();
         for (int i = 0; i < folio.pages(); i++) {
             Pfn page = head.plus(i);
             boolean isMapped = accounting.mappings().at(page) > 0;
             boolean isInTwoFolios = i > 0 && m.folios().has(page);
+            // installs(): a swap fault is about to map the page.
             boolean hasNoOwner = !isMapped && !m.installs(page);
             boolean isWronglyExclusive = m.page(page).exclusive()
                     && (hasNoOwner || folio.ksm() || m.file().holds(page));
@@ -141,8 +149,9 @@ final class StructureInvariants {
     }
 
     /**
-     * A slot has data, or is claimed by a read that bypasses the swap cache, only while it is in use and has no swap
-     * cache page. It waits in the swap slot cache only while that is enabled.
+     * Whether the slot is consistent. Its data is on the device only while it is in use and has no swap cache page.
+     * Only then may it hold data, or be <em>claimed</em>, that is, be read by a fault that bypasses the swap cache. A
+     * slot may wait in the swap slot cache only if that cache is configured and no swapoff is running.
      */
     private static boolean slotFits(Machine m, SlotId id, Slot slot) {
         boolean dataIsOnDevice = slot.state() == SlotState.IN_USE && m.cachedAt(id) == null;
@@ -179,15 +188,16 @@ final class StructureInvariants {
                 int head = m.head(entry.page()).index();
                 BitSet foliosOfThisAge = entry.age() == AccessFlag.OLD ? withOldPte : withOtherPte;
                 foliosOfThisAge.set(head);
+                // The folio is now in at least one set, and must not be in both.
                 checks.expect(withOldPte.get(head) != withOtherPte.get(head), id, va);
             }
         }
     }
 
     /**
-     * Whether anybody may need the saved tags of a clean swap cache page: a swap entry does, and so does a mapping if
-     * tags are saved at writeback. Saving at unmap skips the pages of a large folio that were zapped before, but no
-     * swap entry refers to their slots.
+     * Whether a clean swap cache page must have its tags saved. It must if a swap entry refers to its slot. If tags are
+     * saved at writeback, it also must while it is mapped. In any other case the tags may be missing: saving at unmap
+     * skips the pages of a large folio that the program had already unmapped.
      */
     private static boolean needsSavedTags(Machine m, Pfn page, SlotId slot) {
         boolean savesAtWriteback = m.bounds().profile().save() == Profile.SaveAt.WRITEBACK;
@@ -206,7 +216,8 @@ final class StructureInvariants {
                 checks.expect(saved == null ? page.tags().isZero() : page.tags().equals(saved), id);
             }
             if (page.reserved()) {
-                // With Claim.ALWAYS, tag storage is set aside at boot, and no page reserves any.
+                // A page reserves tag storage only if that is managed dynamically. With Claim.ALWAYS, tag storage is
+                // set aside at boot, and no page reserves any.
                 boolean isReservable = m.managed() && m.bounds().profile().claim() != Profile.Claim.ALWAYS;
                 checks.expect(isReservable && m.taggable(id), id);
             }

@@ -41,8 +41,9 @@ final class SuccessInvariants {
     private SuccessInvariants() {}
 
     /**
-     * After a fault the PTE permits the access, unless it waits for tag storage and so takes a further fault. After
-     * {@link WritableSwapIn}, a new PTE is writable exactly if its page is exclusive and its VMA writable.
+     * After a page fault, the PTE must permit the access. The exception is a PTE that waits for tag storage, which
+     * takes a further fault. After {@link WritableSwapIn}, a new PTE must be writable exactly if its page is exclusive
+     * and its VMA is writable.
      */
     private static void checkFault(TakenStep step, Checks checks) {
         PageFault fault = PageFault.of(step);
@@ -66,6 +67,7 @@ final class SuccessInvariants {
 
     /** Whether the operation finishes some work, or advances its call by a batch of PTEs. */
     private static boolean mustChangeState(Op op) {
+        // ends() names the work in progress, if any, that this kind of operation completes.
         return Ops.kindOf(op).ends() != Ends.NOTHING
                 || op instanceof Batch.Fork
                 || op instanceof Batch.Zap
@@ -95,14 +97,18 @@ final class SuccessInvariants {
 
     /**
      * Checks the sizes of the folios after a split. An even split gives all of them the order {@code into}. An uneven
-     * split halves the folio, then the half with the page, and so on. Each other half (the buddy) stays whole, unless
-     * it has two pages, since there are no folios of order 1.
+     * split halves the folio, then halves the half that contains the page, and so on. The other half (the buddy) stays
+     * whole each time. A buddy of two pages is split too, since there are no folios of order 1.
+     *
+     * <p>For example, an uneven split of 8 pages at page 0 into order 0 gives folios of 1, 1, 1, 1 and 4 pages.
      */
     private static void checkSplit(TakenStep step, Split split, Checks checks) {
-        checks.expect(step.after().pagesOf(split.page()).size() == 1 << split.into(), split.page());
-        for (int half = step.before().pagesOf(split.page()).size() / 2; half >= 1 << split.into(); half /= 2) {
+        int targetPages = 1 << split.into();
+        checks.expect(step.after().pagesOf(split.page()).size() == targetPages, split.page());
+        for (int half = step.before().pagesOf(split.page()).size() / 2; half >= targetPages; half /= 2) {
+            // Flipping this bit of the frame number gives a page in the other half.
             Pfn buddy = Pfn.of(split.page().index() ^ half);
-            int expected = split.uneven() && half > 2 ? half : 1 << split.into();
+            int expected = split.uneven() && half > 2 ? half : targetPages;
             checks.expect(step.after().pagesOf(buddy).size() == expected, buddy);
         }
     }

@@ -16,14 +16,18 @@ import java.util.List;
  * <ol>
  *   <li>A block holds tags or data, never both. A page of tag storage cannot have tags itself.
  *   <li>A PTE may expose tags only once the page's block is reserved. Until then it is {@code PROT_NONE}, and the fault
- *       reserves the block, which first migrates its data away. One fault does so at a time.
+ *       reserves the block, which first migrates its data away. Only one fault reserves storage at a time.
  *   <li>All pages of a folio get their storage together. A block counts the pages that use it, and is free for data
- *       after the last.
+ *       again when the count drops to zero.
  * </ol>
  *
  * <p>Two monitors add the order within a step: tags are written only to reserved storage
  * ({@code TagsAreWrittenInStorage}), and caches are cleaned when a block changes its use
  * ({@code CachesAreCleanAtChangeOfUse}). The operations are in the chapter {@code tagstorage}.
+ *
+ * <p>In the rules, {@code m} is the state, and {@code checks.expect(holds, location...)} records one check.
+ * {@code m.managed()} says that tag storage is dynamic, and {@code page.reserved()} that the page has reserved its
+ * block.
  */
 final class TagStorageInvariants {
     static final List<Invariant> ALL = List.of(
@@ -68,6 +72,7 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.pages().forEach((id, page) -> {
                             if (page.reserved()) {
+                                // The block that holds this page's tags must have no data page.
                                 checks.expect(!m.taggable(id) || m.empty(m.block(id)), id);
                             }
                         });
@@ -81,6 +86,7 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.folios()
                                 .forEach((head, folio) -> m.pagesOf(head).forEach(page -> {
+                                    // The page lies inside a block of tag storage.
                                     if (m.blockAround(page) != null) {
                                         checks.expect(!m.page(page).reserved(), page);
                                     }
@@ -117,6 +123,7 @@ final class TagStorageInvariants {
                     .checkedBy((m, accounting, checks) -> {
                         m.mms().forEach((mm, space) -> {
                             if (space.call() instanceof Call.Reserving call) {
+                                // next() is the block that the call reserves next.
                                 boolean needsThisBlock =
                                         m.pagesOf(call.page()).stream().allMatch(m::taggable)
                                                 && m.blocks(call.page()).contains(call.next())

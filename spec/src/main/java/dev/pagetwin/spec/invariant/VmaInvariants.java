@@ -66,10 +66,14 @@ final class VmaInvariants {
         if (call instanceof Call.Zapping zapping) {
             return zapping.reason() != ZapReason.DONTNEED && va.isBetween(zapping.first(), zapping.last());
         }
+        // While next() is null, mremap is still unmapping its destination and any truncated tail.
         return call instanceof Call.Moving moving && moving.next() == null && MoveRanges.isUnmapped(moving, va);
     }
 
-    /** Whether the PTE maps shmem exactly in a shared VMA, and a present one has the VMA's type and permissions. */
+    /**
+     * Whether the PTE fits its VMA. It must map a shmem page if and only if the VMA is shared. A valid PTE must also
+     * have the VMA's memory type and read permission, and at most its write permission.
+     */
     private static boolean matchesVma(Machine m, Pte pte, Vma vma) {
         boolean mapsShmem = pte instanceof Pte.Present present && m.file().holds(present.page());
         if (!(pte instanceof Pte.Migration) && mapsShmem != vma.shared()) {
@@ -111,8 +115,8 @@ final class VmaInvariants {
     }
 
     /**
-     * Checks one address space. {@code old} is null if the step has created it, and {@code request} if no call concerns
-     * it.
+     * Checks one address space. {@code old} is null if the step has created the address space. {@code request} is null
+     * if the step makes no request for it.
      */
     private static void checkEachPage(MmId id, @Nullable Mm old, Mm now, @Nullable Request request, Checks checks) {
         for (Va va : now.vmas().universe()) {
@@ -130,7 +134,7 @@ final class VmaInvariants {
 
     /**
      * Checks a step of a moving mremap. Other addresses must never change. The source and the destination are checked
-     * only when the call ends. A rollback ({@code back}) moves to the old range, whose VMAs are still there.
+     * only when the call ends. A rollback ({@code back}) moves the PTEs back to the old range, which has kept its VMAs.
      */
     private static void checkMove(MmId id, Mm old, Mm now, Call.Moving move, Checks checks) {
         Vma source = old.vmas().get(move.from());
@@ -139,7 +143,7 @@ final class VmaInvariants {
             boolean isTarget = va.isIn(move.to(), move.size());
             Vma expected = isSource ? null : old.vmas().get(va);
             if (isTarget && !move.back() && source != null) {
-                expected = continued(source, va.index() - move.to().index());
+                expected = advancedBy(source, va.index() - move.to().index());
             }
             if (now.call() == null || (!isSource && !isTarget)) {
                 checks.expect(Objects.equals(expected, now.vmas().get(va)), id, va);
@@ -147,18 +151,21 @@ final class VmaInvariants {
         }
     }
 
-    /** The request of a step that makes, removes or changes VMAs in place, or null. mmap replaces no VMA. */
+    /**
+     * Returns the request of a step that makes, removes or changes VMAs in place, or null for any other step. In each
+     * change, {@code old} is the previous VMA of the page {@code i} of the range, or null. mmap keeps an existing VMA.
+     */
     private static @Nullable Request request(Op op, Machine m) {
         if (op instanceof Mmap call) {
             return new Request(
                     call.mm(),
                     call.va(),
                     call.len(),
-                    (old, i) -> old == null ? newVma(call.prot(), call.mte(), null) : old);
+                    (old, i) -> old == null ? newVma(call.prot(), call.mte(), /* offset= */ null) : old);
         }
         if (op instanceof Shmem.Mmap call) {
             Vma first = newVma(call.prot(), call.mte(), call.off());
-            return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? continued(first, i) : old);
+            return new Request(call.mm(), call.va(), call.len(), (old, i) -> old == null ? advancedBy(first, i) : old);
         }
         if (op instanceof Munmap call) {
             return new Request(call.mm(), call.va(), call.len(), (old, i) -> null);
@@ -174,11 +181,12 @@ final class VmaInvariants {
             });
         }
         if (op instanceof Mremap call && call.to() == null && m.alive(call.mm())) {
+            // Without a destination, mremap shrinks or grows the range in place, from len() to size() pages.
             Vma first = m.mm(call.mm()).vmas().get(call.va());
             if (first == null || call.size() <= call.len()) {
                 return new Request(call.mm(), call.va(), call.len(), (old, i) -> i < call.size() ? old : null);
             }
-            return new Request(call.mm(), call.va(), call.size(), (old, i) -> old == null ? continued(first, i) : old);
+            return new Request(call.mm(), call.va(), call.size(), (old, i) -> old == null ? advancedBy(first, i) : old);
         }
         return attributeRequest(op);
     }
@@ -214,7 +222,7 @@ final class VmaInvariants {
     }
 
     /** The attributes that the same VMA has {@code pages} pages further on: only the file offset differs. */
-    private static Vma continued(Vma vma, int pages) {
+    private static Vma advancedBy(Vma vma, int pages) {
         Offset first = vma.offset();
         Offset offset = first == null ? null : first.plus(pages);
         return new Vma(vma.prot(), vma.mte(), offset, vma.locked(), vma.dontCopy(), vma.wipeOnFork());

@@ -18,9 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public enum BlockChange {
     /** Installed as contpte in an empty range. */
     INSTALLED_CONT,
-    /** Folded from individual PTEs into contpte. */
+    /** Folded: the individual PTEs got {@code PTE_CONT}, and so became a contpte block. */
     FOLDED,
-    /** Unfolded from contpte into individual PTEs. */
+    /** Unfolded: the PTEs lost {@code PTE_CONT}, and are individual PTEs again. */
     UNFOLDED,
     /** Modified, and still contpte. */
     STAYED_CONT,
@@ -36,6 +36,7 @@ public enum BlockChange {
      * {@link BlockAfterStep} event for each.
      */
     public static void count(List<HardwareEvent> events, Map<BlockChange, Long> counts) {
+        // If the last event is no BlockAfterStep, the step has written to no block.
         if (events.isEmpty() || !(events.get(events.size() - 1) instanceof BlockAfterStep)) {
             return;
         }
@@ -45,8 +46,9 @@ public enum BlockChange {
             if (event instanceof BlockAfterStep block) {
                 List<Translation> oldPtes = oldTranslations(block, events);
                 BlockChange change = classify(oldPtes, block);
-                filledWithoutCont |=
-                        oldPtes.isEmpty() && change == null && !block.valid().isEmpty();
+                boolean involvesContpte = change != null;
+                boolean wasFilled = oldPtes.isEmpty() && !block.valid().isEmpty();
+                filledWithoutCont |= wasFilled && !involvesContpte;
                 if (change != null) {
                     found.merge(change, 1L, Long::sum);
                 }
@@ -79,9 +81,10 @@ public enum BlockChange {
         return block.valid().isEmpty() ? CLEARED_WHOLE : UNFOLDED;
     }
 
-    /** The previous translations of the block's modified PTEs. */
+    /** Returns the values that the block's modified PTEs had before the step. PTEs that were invalid are left out. */
     private static List<Translation> oldTranslations(BlockAfterStep block, List<HardwareEvent> events) {
         List<Translation> oldPtes = new ArrayList<>();
+        // A step may write a PTE several times. Only the first write has its value from before the step.
         boolean[] seen = new boolean[block.entries().size()];
         for (HardwareEvent event : events) {
             if (event instanceof PteWritten written

@@ -13,7 +13,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * entry. Hardware may then use any of the PTEs for any of the pages. So after every step, a block in which one PTE has
  * that bit is {@link #WHOLE}, {@link #ALIGNED} and {@link #UNIFORM}, and maps one folio.
  *
- * <p>A design chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it.
+ * <p>To <em>fold</em> a block is to set that bit in its PTEs, and to <em>unfold</em> it is to clear the bit. The code
+ * under test chooses when to fold a block. It must unfold the block before it clears, moves or protects a part of it.
  * Folding and unfolding replace valid PTEs, so the TLB rules of {@link MmuRule} apply as to any other PTE.
  */
 public enum ContpteRule {
@@ -58,7 +59,10 @@ public enum ContpteRule {
         this.rationale = new Rationale(source, harm);
     }
 
-    /** The entries in a block, with pages of 2^pageBits bytes, at the level where an entry covers 2^shift bytes. */
+    /**
+     * Returns the number of entries in a contiguous block. A page has 2^pageBits bytes, and {@code shift} selects the
+     * level of the page table: one entry of that level covers 2^shift bytes.
+     */
     public static int blockSize(int pageBits, int shift) {
         if (pageBits == PAGE_BITS_4K) {
             return 16;
@@ -99,7 +103,7 @@ public enum ContpteRule {
         }));
     }
 
-    /** The rule that each contpte block which a step wrote has this property afterwards. */
+    /** Returns a rule that checks the property on each contpte block that a step has written to. */
     private static Monitor.Rule everyContpteBlock(Predicate<BlockAfterStep> property) {
         return (before, events, checks) -> {
             for (HardwareEvent event : events) {
@@ -114,6 +118,7 @@ public enum ContpteRule {
     private boolean holdsAt(List<@Nullable Descriptor> ptes, int index, int size) {
         Descriptor pte = ptes.get(index);
         if (pte == null) {
+            // An invalid PTE is a hole in the block, which only the rule WHOLE forbids.
             return this != WHOLE;
         }
         int previous = index - 1;
@@ -124,6 +129,7 @@ public enum ContpteRule {
         return switch (this) {
             case WHOLE -> pte.contiguous();
             case ALIGNED -> {
+                // Each PTE implies the frame at which the block starts. All PTEs must imply the same frame.
                 long firstFrame = pte.frame() - index;
                 boolean continuesPrevious = previousPte == null || previousPte.frame() - previous == firstFrame;
                 yield pte.frame() % size == index && continuesPrevious;

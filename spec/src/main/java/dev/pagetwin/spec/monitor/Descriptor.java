@@ -3,10 +3,10 @@ package dev.pagetwin.spec.monitor;
 /**
  * A valid entry of an arm64 page table, at any level (Arm ARM, "Translation table descriptor formats").
  *
- * @param frame the first page frame that it maps, or that of the next table
- * @param table whether it points to a table. A walk cache holds such an entry; its further fields are false.
+ * @param frame the first page frame that it maps; for a table entry, the frame of the next table
+ * @param table whether it points to a table of the next level. All other flags of a table entry are false.
  * @param writable whether a write is allowed, at once or after hardware has set the dirty state (DBM)
- * @param dirty whether a write needs no update of the entry
+ * @param dirty hardware's dirty state: whether a write is allowed without an update of the entry
  * @param softwareDirty Linux's {@code PTE_DIRTY}
  * @param young the access flag
  * @param special Linux's {@code PTE_SPECIAL}, which the zero page has
@@ -40,12 +40,12 @@ public record Descriptor(
                 /* softwareDirty= */ false,
                 /* young= */ false,
                 /* special= */ false,
-                0);
+                /* attributes= */ 0);
     }
 
     /**
-     * Whether a TLB may hold both descriptors for one address. Arm lets memory change between tagged and untagged in
-     * place.
+     * Whether both descriptors map the same memory with the same size, so that a TLB may safely hold both for one
+     * address. The tagged attribute is not compared, since Arm lets it change without break-before-make.
      */
     boolean hasSameMappingAs(Descriptor other) {
         return frame == other.frame && table == other.table && contiguous == other.contiguous;
@@ -63,8 +63,9 @@ public record Descriptor(
     }
 
     /**
-     * Whether the other descriptor is this one after its contpte block was folded or unfolded: {@code PTE_CONT}
-     * differs, and the other may have become dirty with its block.
+     * Whether the other descriptor results from setting or clearing {@code PTE_CONT} in this descriptor (folding or
+     * unfolding its block). The other descriptor may also have become dirty, since the PTEs of a block share their
+     * dirty state.
      */
     boolean isRefoldedAs(Descriptor other) {
         return frame == other.frame
@@ -89,6 +90,7 @@ public record Descriptor(
         return dirty || softwareDirty;
     }
 
+    /** Whether user space can access the memory tags through this descriptor. */
     boolean exposesTags() {
         return tagged && user;
     }

@@ -51,7 +51,7 @@ public sealed interface HardwareEvent {
     record MightSleep(boolean atomic) implements HardwareEvent {}
 
     /**
-     * A PTE or a PMD mapping was written; null is an invalid one.
+     * A PTE or a PMD mapping was changed from {@code was} to {@code now}. Null stands for an invalid entry.
      *
      * @param pages the number of pages that the entry translates
      */
@@ -71,12 +71,12 @@ public sealed interface HardwareEvent {
     record Marked(Va va, boolean dirty, boolean contiguous) implements HardwareEvent {}
 
     /**
-     * A store raced with the step, and its dirty bit was lost: the implementation's state is none of the allowed ones,
-     * and a PTE or folio is clean that one of them has dirty.
+     * A store raced with the step, and its dirty bit was lost. The implementation has ended in a state that the
+     * specification does not allow, and a PTE or folio is clean although it is dirty in an allowed state.
      */
     record EndedClean() implements HardwareEvent {}
 
-    /** A valid value that a PTE had while a lockless reader was in its block. */
+    /** The PTE had this valid value at some moment while a lockless reader was reading its contpte block. */
     record Held(Va va, Translation pte) implements HardwareEvent {}
 
     /** {@code ptep_get_lockless} returned a valid PTE. */
@@ -85,14 +85,14 @@ public sealed interface HardwareEvent {
     /**
      * The translations of a range were flushed ({@code TLBI} and {@code DSB}).
      *
-     * @param agents the walkers whose TLBs were flushed
+     * @param agents the CPUs and devices whose TLBs were flushed
      */
     record Flushed(MmId mm, Va first, Va last, Set<Agent> agents) implements HardwareEvent {
         public Flushed {
             agents = Set.copyOf(agents);
         }
 
-        /** Whether the flush names one of the pages from {@code start}. */
+        /** Whether the flush covers at least one of the {@code pages} pages from {@code start}. */
         boolean overlaps(MmId space, int start, int pages) {
             return mm.equals(space) && first.index() < start + pages && start <= last.index();
         }
@@ -129,8 +129,8 @@ public sealed interface HardwareEvent {
      * @param page the frame; for the zero page, one past the last PFN
      * @param contiguous whether {@code PTE_CONT} is set
      * @param writable whether software allows writes
-     * @param writes whether hardware allows writes; if only {@code writable} is set, a walker with hardware dirty
-     *     management updates the PTE and any other faults
+     * @param writes whether hardware allows writes. If only {@code writable} is set, the PTE is clean. A write then
+     *     makes the PTE dirty if the CPU or device can update PTEs, and faults if it cannot
      * @param tagged whether it has the tagged memory attribute
      * @param dirty whether software takes it for dirty
      * @param young the access flag
@@ -145,7 +145,7 @@ public sealed interface HardwareEvent {
             boolean young) {
         /** A young translation that is dirty if hardware allows writes. */
         public Translation(Pfn page, boolean contiguous, boolean writable, boolean writes, boolean tagged) {
-            this(page, contiguous, writable, writes, tagged, writes, /* young= */ true);
+            this(page, contiguous, writable, writes, tagged, /* dirty= */ writes, /* young= */ true);
         }
     }
 }

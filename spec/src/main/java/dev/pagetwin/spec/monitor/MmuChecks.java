@@ -11,12 +11,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the results: the violations, and how often each rule applied. The rules themselves are in {@link Tlb},
  * {@link TagExposure} and {@link Rewrites}, which report here.
  *
- * <p>Most violations are failures. A rule without a known source or harm only <em>asks for review</em>; see
- * {@link Rationale}. The caller chooses which {@link Exemption}s are granted.
+ * <p>Most violations are failures. If a rule has no known source or harm ({@link Rationale}), its violation fails
+ * nothing and only <em>asks for review</em> by a person. An {@link Exemption} is a deliberate departure of Linux from a
+ * rule. The caller chooses which exemptions are granted.
  */
 public final class MmuChecks {
     private final Set<Exemption> granted;
+    /** How often each rule applied, by its ordinal. */
     private final long[] reached = new long[MmuRule.values().length];
+    /** How often each exemption excused a violation, by its ordinal. */
     private final long[] exempted = new long[Exemption.values().length];
     private final List<Breach> breaches = new ArrayList<>();
     private final Set<MmuRule> forReview = EnumSet.noneOf(MmuRule.class);
@@ -30,7 +33,7 @@ public final class MmuChecks {
      * Checks a complete run.
      *
      * @param events the events of all CPUs, in order. Before the first, the TLBs agree with the page tables.
-     * @param bbmLevel the field BBM of {@code ID_AA64MMFR2_EL1}
+     * @param bbmLevel the CPU's level of break-before-make support: the field BBM of {@code ID_AA64MMFR2_EL1}
      */
     public static MmuChecks of(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
         Feed feed = new Feed(bbmLevel, granted);
@@ -40,8 +43,8 @@ public final class MmuChecks {
     }
 
     /**
-     * Like {@link #of}, but ends at the first failure. After it a kernel may corrupt its page tables, and judging their
-     * garbage takes quadratic time.
+     * Like {@link #of}, but ends at the first failure. After a failure, a kernel may fill its page tables with garbage,
+     * and checking that garbage would take quadratic time.
      */
     public static MmuChecks untilFailure(List<MmuEvent> events, int bbmLevel, Set<Exemption> granted) {
         Feed feed = new Feed(bbmLevel, granted);
@@ -86,7 +89,10 @@ public final class MmuChecks {
         }
     }
 
-    /** The violations, in the order in which they became certain. A rule that asks for review has only its first. */
+    /**
+     * The violations, in the order in which they became certain. For a rule that only asks for review, the list has
+     * just the first violation.
+     */
     public List<Breach> breaches() {
         return breaches;
     }
@@ -130,7 +136,7 @@ public final class MmuChecks {
         if (fails && firstFailure == null) {
             firstFailure = breach;
         }
-        // A run goes on after a request for review, so its repetitions must not pile up.
+        // A rule that only asks for review may be broken many times in a run. Only its first violation is kept.
         if (fails || forReview.add(breach.rule())) {
             breaches.add(breach);
         }

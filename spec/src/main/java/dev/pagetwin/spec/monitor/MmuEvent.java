@@ -15,6 +15,7 @@ public sealed interface MmuEvent {
      * The position of an entry in a page table.
      *
      * @param page the first virtual page that the entry translates
+     * @param pages the number of pages that the entry translates
      * @param block the number of entries in a contiguous block at its level
      */
     record Entry(int asid, long page, long pages, int block) {
@@ -37,11 +38,15 @@ public sealed interface MmuEvent {
             implements MmuEvent {
         /** Whether other CPUs may hold the old translation. */
         boolean mayBeCachedBeyond(int cpu) {
-            return cpus != 1 << cpu;
+            int onlyThisCpu = 1 << cpu;
+            return cpus != onlyThisCpu;
         }
     }
 
-    /** An invalid PTE was given a value, such as a swap entry, or was cleared. */
+    /**
+     * A <em>placeholder</em> was written ({@code set} is true) or cleared. A placeholder is a PTE that is invalid for
+     * hardware but not empty, such as a swap entry.
+     */
     record Placeholder(Entry entry, boolean set, long thread) implements MmuEvent {}
 
     /**
@@ -75,13 +80,16 @@ public sealed interface MmuEvent {
      */
     record Barrier(boolean full, boolean local, int cpu) implements MmuEvent {}
 
-    /** A {@code DMB} or a store-release, on any CPU. A trace may omit all but the first after a {@link TagsFilled}. */
+    /**
+     * A CPU has run a {@code DMB} or a store-release. A trace needs to contain only the first of these after each
+     * {@link TagsFilled}.
+     */
     record Ordered() implements MmuEvent {}
 
     /**
      * A thread began a system call that revokes access to a range, such as munmap or mprotect. Once the call has
-     * succeeded, no write may go through the old translations of that range. The same holds for each PTE whose
-     * {@link Placeholder} the call removes.
+     * succeeded, no write may go through the old translations of that range. If the call removes a {@link Placeholder},
+     * the old translation of that PTE must not be used either.
      *
      * @param end the exclusive end of the range
      * @param reads whether the call revokes read access too
@@ -95,7 +103,10 @@ public sealed interface MmuEvent {
         }
     }
 
-    /** A thread has dropped a spinlock. A trace may omit all but the first after a change of a valid entry. */
+    /**
+     * A thread has dropped a spinlock. A trace needs to contain only the first unlock after each change of a valid
+     * entry.
+     */
     record Unlocked(long thread) implements MmuEvent {}
 
     /**
@@ -107,7 +118,10 @@ public sealed interface MmuEvent {
     /** An address space has lost its last page table, and never runs again. */
     record Ended(int asid) implements MmuEvent {}
 
-    /** No thread could run. So a thread that still owes a flush has gone to sleep, and was not merely preempted. */
+    /**
+     * No thread could run. If a thread has changed a PTE and not flushed it yet, that thread has therefore gone to
+     * sleep, and was not merely preempted.
+     */
     record Idle() implements MmuEvent {}
 
     /** A frame was cleared, or a page was copied into it. That is how hardware sees an allocation. */

@@ -5,10 +5,13 @@ import dev.pagetwin.spec.KernelCheck;
 /**
  * Arm's rules for changing a page table that is in use. {@link MmuChecks} applies them. Each rule has four texts: its
  * name in reports, the rule as a sentence, its source, and the harm that a violation does, in which {@code {0}} stands
- * for the address. A rule with an empty harm fails no run, and only asks for review.
+ * for the address. A rule with an empty harm fails no run, and only asks a person to review the code.
  */
 public enum MmuRule {
-    /** Without the break, a TLB holds two translations of one address, and may use either or raise a conflict abort. */
+    /**
+     * The <em>break</em> is the clearing and flushing of the old PTE. Without it, a TLB holds two translations of one
+     * address, and may use either or raise a conflict abort.
+     */
     BREAK_BEFORE_MAKE(
             "BreakBeforeMake",
             "A PTE is cleared and flushed before its page or mapping size changes.",
@@ -24,8 +27,8 @@ public enum MmuRule {
                     + " changes them in place",
             ""),
     /**
-     * On a kernel a step ends when the thread that changed the PTE returns to user space, or, if it
-     * is a kernel thread, sleeps. Walk caches count too.
+     * On a real kernel, a step ends when the thread that changed the PTE returns to user space. For a kernel thread, it
+     * ends when the thread sleeps. The rule also covers walk caches, which hold upper-level entries.
      */
     NO_STALE_TRANSLATION(
             "NoStaleTranslation",
@@ -33,7 +36,10 @@ public enum MmuRule {
             "flush_tlb_range() in Documentation/core-api/cachetlb.rst; for the barriers, the comment"
                     + " \"TLB Invalidation\" in asm/tlbflush.h",
             "an access to {0} uses a stale TLB entry"),
-    /** A call that finds a PTE already cleared by another thread has nothing of its own to flush. */
+    /**
+     * A thread <em>owes</em> a flush from the time it clears a PTE until it has flushed that PTE. If munmap in another
+     * thread finds the PTE already cleared, it sees nothing to flush, but must still make sure of the flush.
+     */
     OWED_FLUSH_IS_AWAITED(
             "OwedFlushIsAwaited",
             "A call that revokes access completes the flushes that other threads owe for its range.",

@@ -29,8 +29,8 @@ final class ModelTlbs {
     private ModelTlbs() {}
 
     /**
-     * Returns the step's violations of a rule. If some flush misses an {@link Agent}, the step is checked once for each
-     * agent, with only the flushes that reach it.
+     * Returns the step's violations of a rule. An {@link Agent} is a CPU or device with a TLB of its own. If some flush
+     * does not reach all agents, the step is checked once for each agent, with only the flushes that reach that agent.
      */
     static List<Breach> breaches(MmuRule rule, List<HardwareEvent> step, Bounds bounds) {
         if (flushesAtOnce(step)) {
@@ -44,7 +44,8 @@ final class ModelTlbs {
             List<MmuEvent> events = seenBy(agent, step, bounds.contPtes());
             if (!events.isEmpty()) {
                 events.add(new Returned(FIRST_ASID, THE_THREAD));
-                // A local flush is enough where the other CPUs' entries are only stricter.
+                // Another CPU may keep a stale entry that allows less than the new PTE. That costs only a spurious
+                // fault.
                 Set<Exemption> granted = agent == Agent.OTHER_CPU ? Set.of(Exemption.SPURIOUS_FAULT) : Set.of();
                 breaches.addAll(MmuChecks.of(events, bounds.profile().cpu().bbmLevel(), granted)
                         .breaches());
@@ -54,7 +55,10 @@ final class ModelTlbs {
         return breaches;
     }
 
-    /** The common case, which needs no simulation: each valid entry is only cleared, and flushed by the next event. */
+    /**
+     * Whether each valid entry that the step changes is only cleared, and is flushed by the very next event. This
+     * common case cannot break a rule, so it needs no simulation.
+     */
     private static boolean flushesAtOnce(List<HardwareEvent> step) {
         for (int i = 0; i < step.size(); i++) {
             if (step.get(i) instanceof PteWritten written && written.was() != null) {
@@ -70,7 +74,7 @@ final class ModelTlbs {
         return true;
     }
 
-    /** Translates the step's PTE writes, and those of its flushes that reach the agent. */
+    /** Translates the step's PTE writes to {@link MmuEvent}s, and also each flush that reaches the agent. */
     private static List<MmuEvent> seenBy(Agent agent, List<HardwareEvent> step, int contPtes) {
         List<MmuEvent> events = new ArrayList<>();
         for (HardwareEvent event : step) {
@@ -83,7 +87,7 @@ final class ModelTlbs {
                         flush.mm().index(),
                         flush.first().index(),
                         end,
-                        Invalidated.ANY,
+                        /* hint= */ Invalidated.ANY,
                         /* lastLevel= */ true,
                         /* local= */ false,
                         THE_CPU));
@@ -93,6 +97,7 @@ final class ModelTlbs {
         return events;
     }
 
+    /** Translates a PTE write of the model to the store that a real kernel would make. */
     static Stored stored(PteWritten written, int contPtes) {
         Entry entry = new Entry(written.mm().index(), written.va().index(), written.pages(), contPtes);
         return new Stored(
@@ -104,6 +109,7 @@ final class ModelTlbs {
                 THE_THREAD);
     }
 
+    /** Translates a PTE of the model to an arm64 descriptor. Null, an invalid PTE, stays null. */
     static @Nullable Descriptor descriptor(@Nullable Translation pte) {
         return pte == null
                 ? null
@@ -115,8 +121,8 @@ final class ModelTlbs {
                         /* user= */ true,
                         /* executable= */ false,
                         pte.writable(),
-                        pte.writes(),
-                        pte.dirty(),
+                        /* dirty= */ pte.writes(),
+                        /* softwareDirty= */ pte.dirty(),
                         /* young= */ true,
                         /* special= */ false,
                         /* attributes= */ 0);

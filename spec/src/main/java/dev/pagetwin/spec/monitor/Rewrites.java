@@ -12,8 +12,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * dirty.
  *
  * <p>A new entry counts as the rewrite of an old one if the same thread maps the same frame before it drops a spinlock.
- * A later entry may come from a page fault. If a rewrite turns a dirty entry into a clean one, the violation is
- * prepared, and reported once a {@link MmuEvent.CleanFolio} event shows that the folio is clean too.
+ * An entry that is written after the unlock does not count, since it may come from a new page fault. If a rewrite turns
+ * a dirty entry into a clean one, the violation is only noted as pending. It is reported once a
+ * {@link MmuEvent.CleanFolio} event shows that the folio is clean too.
  */
 final class Rewrites {
     private final MmuChecks checks;
@@ -62,32 +63,37 @@ final class Rewrites {
         void store(Stored store) {
             Descriptor was = store.was();
             Descriptor now = store.now();
+            // Tables and special pages, such as the zero page, have no dirty state to keep.
             if (was != null && !was.table() && !was.special()) {
                 removed.put(was.frame(), store);
                 largestPages = Math.max(largestPages, store.entry().pages());
             }
             if (now != null && !now.table()) {
-                Stored old = predecessor(now.frame());
+                Stored old = findRemovalOf(now.frame());
                 Descriptor oldDescriptor = old == null ? null : old.was();
                 // The entry is either changed in place by this store, or was cleared by an earlier one.
                 if (old != null && oldDescriptor != null && (old == store || old.now() == null)) {
-                    compare(old, oldDescriptor, store, now);
+                    checkRewrite(old, oldDescriptor, store, now);
                 }
             }
         }
 
-        /** The store that removed the entry of this frame, or the huge entry around it; null if there is none. */
-        private @Nullable Stored predecessor(long frame) {
+        /**
+         * Returns the store that removed the mapping of this frame, or null if there is none. The removed entry may be
+         * a huge mapping that contained the frame.
+         */
+        private @Nullable Stored findRemovalOf(long frame) {
             if (removed.containsKey(frame)) {
                 return removed.get(frame);
             }
+            // Round down to the first frame of a huge mapping. largestPages is a power of two.
             long alignedFrame = frame & -largestPages;
             Stored hugeEntry = removed.get(alignedFrame);
             return hugeEntry != null && hugeEntry.entry().pages() == largestPages ? hugeEntry : null;
         }
 
-        /** Prepares a violation if the rewrite loses the dirty state, and withdraws one if the new entry is dirty. */
-        private void compare(Stored old, Descriptor was, Stored store, Descriptor now) {
+        /** Notes a pending violation if the rewrite loses the dirty state, and drops it if the new entry is dirty. */
+        private void checkRewrite(Stored old, Descriptor was, Stored store, Descriptor now) {
             boolean inPlace =
                     old.entry().equals(store.entry()) && was.hasSameMappingAs(now) && was.hasSamePermissionsAs(now);
             // MADV_FREE clears the young and the dirty bit, in either order. So the PTE is either old by now, or the
@@ -99,7 +105,9 @@ final class Rewrites {
             if (now.isPteDirty()) {
                 pendingBreaches.remove(now.frame());
             } else if (was.isPteDirty() && !(isMadvFree && checks.exempts(Exemption.LAZY_FREE))) {
-                pendingBreaches.put(now.frame(), new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, null, null, store));
+                Breach breach =
+                        new Breach(MmuRule.DIRTY_STATE_IS_KEPT, old, /* shortfall= */ null, /* flush= */ null, store);
+                pendingBreaches.put(now.frame(), breach);
             }
         }
     }

@@ -21,23 +21,31 @@ final class StaleTranslation {
     /** The old descriptor, which the TLB may hold. */
     final Descriptor held;
 
-    /** The first moment since the store at which no thread could run, or null. */
+    /**
+     * The first moment since the store at which no thread could run, or null if there has been none. A kernel thread
+     * must have flushed by then, since it has gone to sleep.
+     */
     MmuEvent.@Nullable Idle idle;
 
     /** Whether the page table has an equivalent descriptor again, so that this one does no harm. */
     boolean restored;
 
     /**
-     * The last store that set the contiguous block again, or null. From then on, only a flush retires this translation.
+     * The last store that made this entry valid again after its contiguous block was cleared and not yet flushed, or
+     * null. Once this is set, the translation stays stale until a flush, even if an equivalent descriptor is written.
      */
     @Nullable
     Stored setAgain;
 
-    /** Whether its thread has put a swap or migration entry in its place, so that the page's contents live on. */
+    /**
+     * Whether the storing thread has replaced the PTE with a swap or migration entry. The page's contents are then
+     * still needed, so a write through this translation could be lost.
+     */
     boolean contentsKept;
 
     /**
-     * One bit for each CPU that has run the first {@code DSB} since the store, so that its next {@code TLBI} counts.
+     * One bit for each CPU that has run a {@code DSB} since the store. Only a {@code TLBI} of these CPUs can be part of
+     * a complete flush.
      */
     private int cpusPastFirstDsb;
 
@@ -66,7 +74,8 @@ final class StaleTranslation {
             shortfall = missing;
             closestTlbi = tlbi;
         }
-        if (missing == Shortfall.NO_DSB_AFTER) {
+        boolean needsOnlyLastDsb = missing == Shortfall.NO_DSB_AFTER;
+        if (needsOnlyLastDsb) {
             cpusPastTlbi |= bitOf(tlbi.cpu());
         }
     }
@@ -83,6 +92,7 @@ final class StaleTranslation {
         if (!tlbi.covers(entry)) {
             return Shortfall.OTHER_ADDRESS;
         }
+        // The hint is the size of the leaf entries to flush. The leaves below a table are smaller than its entry.
         boolean rightLevel = held.table() ? tlbi.hint() < entry.pages() : tlbi.hint() == entry.pages();
         if (tlbi.hint() != Invalidated.ANY && !rightLevel) {
             return Shortfall.OTHER_LEVEL;
@@ -110,8 +120,8 @@ final class StaleTranslation {
     }
 
     /**
-     * Whether a TLB could hold this translation and the new one for the same address. A table descriptor conflicts only
-     * at its own entry.
+     * Whether a TLB could hold this translation and a conflicting translation from the newly installed entry. If the
+     * two cover ranges of different sizes, they conflict where they overlap, unless the larger one points to a table.
      */
     boolean conflictsWith(Entry entry, Descriptor installed) {
         Entry staleEntry = store.entry();
@@ -123,7 +133,8 @@ final class StaleTranslation {
         }
         long oldReach = staleEntry.reach(held);
         long newReach = entry.reach(installed);
-        // Both ranges are naturally aligned, so they overlap if the addresses differ only within the larger one.
+        // Each range is a power of two, aligned to its size. So they overlap exactly if both addresses lie in the same
+        // range of the larger size, that is, if their XOR is below that size.
         boolean overlap = (staleEntry.page() ^ entry.page()) < Math.max(oldReach, newReach);
         Descriptor larger = oldReach > newReach ? held : installed;
         return oldReach != newReach && overlap && !larger.table();
@@ -139,8 +150,8 @@ final class StaleTranslation {
     }
 
     /**
-     * Whether the call revokes an access that this translation allows. Only a cleared PTE counts: a walk skips an empty
-     * upper entry without taking its lock.
+     * Whether a system call such as munmap revokes an access that this translation allows. Only a cleared PTE counts,
+     * and no entry of an upper level: the kernel skips an empty upper entry without taking its lock.
      */
     boolean isRevokedBy(MmuEvent.Revoking call) {
         Entry entry = store.entry();
@@ -179,6 +190,7 @@ final class StaleTranslation {
 
     /** Whether this translation reaches one of the frames, although the page table no longer does. */
     boolean stillReaches(long first, long count) {
+        // The latest known value of the page table entry; null if the entry is invalid.
         Descriptor now = (setAgain == null ? store : setAgain).now();
         long frames = held.table() ? 1 : store.entry().pages();
         return held.frame() < first + count
@@ -187,9 +199,9 @@ final class StaleTranslation {
     }
 
     /**
-     * Returns the violation to report when the flush has not come by the given event. It is the milder rule if a
-     * contiguous block was set again and the stale entry permits no more than the new one, since that costs at most a
-     * fault.
+     * Returns the violation to report when the flush has not come by the event {@code due}. Normally that is
+     * {@code NO_STALE_TRANSLATION}. If a contiguous block was set again and the stale entry permits no more than the
+     * new entry, the harm is at most a spurious fault, so the milder {@code BLOCK_FLUSHED_BEFORE_SET} is reported.
      */
     Breach overdueBreach(MmuEvent due) {
         Stored refill = setAgain;
@@ -200,6 +212,7 @@ final class StaleTranslation {
         return breach(MmuRule.NO_STALE_TRANSLATION, due);
     }
 
+    /** Returns a violation of the rule by an event that came before this translation was flushed. */
     Breach breach(MmuRule rule, MmuEvent tooEarly) {
         return new Breach(rule, store, shortfall, closestTlbi, tooEarly);
     }

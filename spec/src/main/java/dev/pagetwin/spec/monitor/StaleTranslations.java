@@ -12,9 +12,11 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The stale translations of one address space, oldest first. Exit and fork make one for every PTE, so a scan of all of
- * them for every event would take quadratic time. Two indexes, and a set of the events already applied, avoid most
- * scans. The methods that iterate backwards stop at the first translation that an earlier event has updated.
+ * The stale translations of one address space, oldest first. A stale translation is an overwritten page table entry
+ * that a TLB may still hold. It is <em>retired</em>, that is, removed from here, once it is flushed or reported.
+ *
+ * <p>Exit and fork make one stale translation for every PTE, so scanning the whole list for every event would take
+ * quadratic time. Two indexes, and a set of the events already applied, avoid most scans.
  */
 final class StaleTranslations {
     /** Up to this many translations, a scan is cheaper than an index. */
@@ -23,10 +25,13 @@ final class StaleTranslations {
     private static final int FRAMES_PER_KEY = 16;
 
     private final List<StaleTranslation> translations = new ArrayList<>();
-    private final Index byBlock = new Index(stale -> block(stale.store.entry()));
+    private final Index byBlock = new Index(stale -> blockNumber(stale.store.entry()));
     private final Index byFrame = new Index(stale -> stale.held.frame() / FRAMES_PER_KEY);
 
-    /** The events that would change nothing if they came again. */
+    /**
+     * The events that {@link #retire} has applied since the last change. Applying one of them again would change
+     * nothing, so its scan is skipped.
+     */
     private final Set<MmuEvent> appliedEvents = new HashSet<>();
 
     void add(StaleTranslation stale) {
@@ -37,8 +42,9 @@ final class StaleTranslations {
     void invalidate(Invalidated tlbi) {
         boolean isForThisSpace = tlbi.asid() == Invalidated.ANY
                 || tlbi.asid() == translations.get(0).store.entry().asid();
-        // A TLBI for another address space flushes nothing here. A translation that has seen no TLBI yet records
-        // it all the same, so that a report can point to the wrong ASID.
+        // A TLBI for another address space flushes nothing here. But a translation that has seen no TLBI yet still
+        // records it, so that a report can point to the wrong ASID. These translations are the newest, at the end of
+        // the list, so the loop runs backwards and stops at the first older one.
         for (int i = translations.size() - 1;
                 i >= 0 && (isForThisSpace || !translations.get(i).sawTlbi());
                 i--) {
@@ -51,6 +57,7 @@ final class StaleTranslations {
 
     /** Records the idle moment in each translation that has not seen one yet. */
     void idle(MmuEvent.Idle idle) {
+        // Only the newest translations have no idle moment yet, so stop at the first that has one.
         for (int i = translations.size() - 1; i >= 0 && translations.get(i).idle == null; i--) {
             translations.get(i).idle = idle;
             appliedEvents.clear();
@@ -59,7 +66,9 @@ final class StaleTranslations {
 
     /** Removes the translations that an event retires, and returns whether none is left. */
     boolean retire(MmuEvent event, Predicate<StaleTranslation> isRetired) {
+        // A short list is always scanned, and a long list only for an event that is not in appliedEvents yet.
         boolean needsScan = translations.size() <= SCAN_LIMIT || appliedEvents.add(event);
+        // A restored translation is harmless, because the page table has an equivalent entry again.
         if (needsScan && translations.removeIf(stale -> stale.restored || isRetired.test(stale))) {
             byBlock.clear();
             byFrame.clear();
@@ -77,7 +86,7 @@ final class StaleTranslations {
     List<StaleTranslation> near(Entry entry) {
         return translations.size() <= SCAN_LIMIT || entry.pages() > 1
                 ? translations
-                : byBlock.find(translations, block(entry), block(entry));
+                : byBlock.find(translations, blockNumber(entry), blockNumber(entry));
     }
 
     /** A superset of the translations that reach one of these frames. */
@@ -88,11 +97,14 @@ final class StaleTranslations {
     }
 
     /** The number of the aligned group of {@code CONT_PTES} entries that contains this entry. */
-    private static long block(Entry entry) {
+    private static long blockNumber(Entry entry) {
         return entry.page() / entry.block();
     }
 
-    /** An index of stale PTEs, filled on demand. Entries of upper levels are few, and match every key. */
+    /**
+     * An index of stale PTEs, filled on demand. Entries of upper levels, such as PMDs, are few. They are not indexed,
+     * and every search returns all of them.
+     */
     private static final class Index {
         private final ToLongFunction<StaleTranslation> key;
         private final Map<Long, List<StaleTranslation>> ptes = new HashMap<>();

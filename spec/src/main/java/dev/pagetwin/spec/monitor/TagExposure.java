@@ -21,15 +21,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>a frame gets new tags, and is exposed without a barrier in between.
  * </ul>
  *
- * <p>Hardware cannot tell a new page from an old one that is cleared. So only events of one thread are compared, and
- * only until that thread returns to user space.
+ * <p>The events show only that a frame was filled, and not whether it was newly allocated or was already in use. To
+ * avoid false reports, only events of one thread are compared, and only until that thread returns to user space.
  */
 final class TagExposure {
     private final MmuChecks checks;
 
     /**
-     * The events that filled each frame. Data and tags may come in either order: hugetlb copies all tags of a folio
-     * before most of its data.
+     * For each frame, the event that filled it with data; {@link #newTags} has the same for tags. Data and tags may
+     * come in either order: hugetlb copies all tags of a folio before most of its data.
      */
     private final Map<Long, Filled> newData = new HashMap<>();
 
@@ -69,18 +69,23 @@ final class TagExposure {
         unordered.add(tags.frame());
         rememberFrame(tags.thread(), tags.frame());
         newData.remove(tags.frame());
+        // If this thread has already exposed the frame, then it initialises the tags too late.
         Stored earlierStore = exposed.remove(tags.frame());
         if (earlierStore != null
                 && tags.wholePage()
                 && earlierStore.thread() == tags.thread()
                 && !isExemptZeroPage(earlierStore.now())) {
-            checks.add(new Breach(MmuRule.TAGS_BEFORE_MAPPING, earlierStore, null, null, tags));
+            checks.add(breach(MmuRule.TAGS_BEFORE_MAPPING, earlierStore, tags));
         }
     }
 
-    /** Removes the events of a thread from the maps. Another thread may have replaced some of them. */
+    /**
+     * Removes the events of a thread from the maps. If another thread has filled or exposed the same frame since, its
+     * event stays.
+     */
     private void forgetThread(long thread) {
         for (Long frame : framesByThread.getOrDefault(thread, Set.of())) {
+            // computeIfPresent removes the entry if the function returns null.
             newData.computeIfPresent(frame, (unused, fill) -> fill.thread() == thread ? null : fill);
             newTags.computeIfPresent(frame, (unused, tags) -> tags.thread() == thread ? null : tags);
             exposed.computeIfPresent(frame, (unused, store) -> store.thread() == thread ? null : store);
@@ -92,6 +97,7 @@ final class TagExposure {
         framesByThread.computeIfAbsent(thread, unused -> new HashSet<>()).add(frame);
     }
 
+    /** Whether the PTE maps the zero page (special and read-only), whose tags may be cleared again while mapped. */
     private boolean isExemptZeroPage(@Nullable Descriptor pte) {
         return pte != null && pte.special() && !pte.writable() && checks.exempts(Exemption.ZERO_PAGE);
     }
@@ -101,6 +107,7 @@ final class TagExposure {
         Descriptor now = store.now();
         boolean wasExposing = was != null && was.exposesTags();
         boolean isExposing = now != null && now.exposesTags();
+        // A store that changes neither the frame nor the access to its tags, such as write protection, is irrelevant.
         if (was != null && now != null && wasExposing == isExposing && was.frame() == now.frame()) {
             return;
         }
@@ -116,17 +123,26 @@ final class TagExposure {
         }
     }
 
+    /** Returns a violation by the store and the event that wrote the frame. No TLB flush is involved. */
+    private static Breach breach(MmuRule rule, Stored store, @Nullable MmuEvent write) {
+        return new Breach(rule, store, /* shortfall= */ null, /* flush= */ null, write);
+    }
+
     /** Checks both rules for one frame whose tags the store exposes. */
     private void expose(long frame, Stored store) {
         Filled fill = newData.remove(frame);
         TagsFilled tags = newTags.remove(frame);
         boolean hasNewData = fill != null && fill.thread() == store.thread();
         boolean hasNewTags = tags != null && tags.thread() == store.thread();
-        MmuRule tagsFirst = MmuRule.TAGS_BEFORE_MAPPING;
-        checks.expect(tagsFirst, hasNewData && !hasNewTags ? new Breach(tagsFirst, store, null, null, fill) : null);
+        checks.countReached(MmuRule.TAGS_BEFORE_MAPPING);
+        if (hasNewData && !hasNewTags) {
+            checks.add(breach(MmuRule.TAGS_BEFORE_MAPPING, store, fill));
+        }
         if (hasNewTags) {
-            MmuRule barrier = MmuRule.BARRIER_AFTER_TAGS;
-            checks.expect(barrier, unordered.contains(frame) ? new Breach(barrier, store, null, null, tags) : null);
+            checks.countReached(MmuRule.BARRIER_AFTER_TAGS);
+            if (unordered.contains(frame)) {
+                checks.add(breach(MmuRule.BARRIER_AFTER_TAGS, store, tags));
+            }
         }
         exposed.put(frame, store);
         rememberFrame(store.thread(), frame);

@@ -16,9 +16,10 @@ import java.util.Map;
  */
 final class TagMonitors {
     /**
-     * Lockless readers trust the flag. A page's tags count as unwritten from its allocation until all of them are
-     * written. At the start of a step they count as written if they are locked or valid, so the monitor keeps no state
-     * between steps.
+     * Code that sees {@code PG_mte_tagged} reads the tags without a lock, so the tags must be written first. A page's
+     * tags count as unwritten from its allocation until all of them are written. At the start of a step, they count as
+     * written if the page has {@code PG_mte_lock} or {@code PG_mte_tagged}. So the monitor keeps no state between
+     * steps.
      */
     static final Monitor FLAG_AFTER_TAGS = new Monitor(
             "FlagAfterTags",
@@ -43,8 +44,8 @@ final class TagMonitors {
 
     /**
      * Data and tag cache lines for the same memory are not coherent, so a late writeback corrupts the new content. A
-     * line is dirty from a write until it is cleaned, in whichever step. At boot, the data lines of every block are
-     * dirty.
+     * line stays dirty from a write until the cache is cleaned, which may happen in a later step. At boot, the data
+     * lines of every block are dirty.
      */
     static final Monitor CACHES_ARE_CLEAN_AT_CHANGE_OF_USE = new Monitor(
             "CachesAreCleanAtChangeOfUse",
@@ -75,6 +76,8 @@ final class TagMonitors {
             KernelCheck.NEEDS_TAG_STORAGE,
             (before, events, checks) -> {
                 for (HardwareEvent event : events) {
+                    // Only a machine with regions has dynamic tag storage. Its correct writes are checked too, so that
+                    // coverage counts them.
                     if (event instanceof HardwareEvent.TagsWritten written
                             && !before.bounds().regions().isEmpty()) {
                         checks.expect(
@@ -86,7 +89,7 @@ final class TagMonitors {
                 }
             });
 
-    /** A reservation of tag storage may have to move data, and so to wait. */
+    /** Reserving tag storage may sleep, because it may have to migrate data out of the block first. */
     static final Monitor NO_SLEEP_UNDER_SPINLOCK = new Monitor(
             "NoSleepUnderSpinlock",
             "Functions that may sleep are called only outside atomic context.",

@@ -36,13 +36,13 @@ final class Tlb {
     /** The stale translations by ASID. An address space without any has no entry. */
     private final Map<Integer, StaleTranslations> staleByAsid = new LinkedHashMap<>();
 
-    /** The threads that have made a translation stale since they left user space. */
+    /** The threads that have made a translation stale since they last entered the kernel. */
     private final Set<Long> threadsOwingFlush = new HashSet<>();
 
     /** The threads that have ever returned to user space. All others are taken for kernel threads. */
     private final Set<Long> userThreads = new HashSet<>();
 
-    /** The violations that are reported only if a later event confirms them. */
+    /** Violations that are harmless if their address space is being torn down. A later event decides. */
     private final SuspectedBreaches suspects;
 
     private final DirtyBitChecks dirtyBits;
@@ -63,12 +63,13 @@ final class Tlb {
             store(store);
         } else if (event instanceof Invalidated tlbi) {
             staleByAsid.values().forEach(space -> space.invalidate(tlbi));
+            // A kernel that flushes the address is not tearing its address space down, so the violation counts.
             suspects.confirm(
                     tlbi.asid(), breach -> tlbi.flushesByAddress(breach.store().entry()));
         } else if (event instanceof Barrier dsb) {
             retire(dsb, stale -> stale.applyBarrier(dsb));
         } else if (event instanceof Filled fill) {
-            checkReuse(fill, fill.frame(), 1);
+            checkReuse(fill, fill.frame(), /* frames= */ 1);
         } else if (event instanceof MmuEvent.Recycled pages) {
             checkReuse(pages, pages.frame(), pages.frames());
         } else if (event instanceof MmuEvent.Revoking call) {
@@ -105,6 +106,7 @@ final class Tlb {
                     noteNewEntry(stale, store, now);
                 }
             }
+            // This only counts for coverage. noteNewEntry reports the violations of the rule.
             if (was == null && now.contiguous()) {
                 checks.countReached(MmuRule.BLOCK_FLUSHED_BEFORE_SET);
             }
@@ -129,7 +131,8 @@ final class Tlb {
     /** Updates a stale translation whose page table entry gets a valid descriptor again. */
     private void noteNewEntry(StaleTranslation stale, Stored store, Descriptor now) {
         boolean setAgain = stale.isSetAgainBy(store.thread(), now);
-        // A contiguous block that is set again before its flush stays stale, and the flush must still come.
+        // A cleared contiguous block may get new permissions before its flush, if that exemption is granted. The old
+        // translation then stays stale, whatever is stored later, until the flush comes.
         if ((setAgain && checks.exempts(Exemption.LATE_BLOCK_FLUSH)) || stale.setAgain != null) {
             stale.setAgain = store;
             return;
@@ -145,6 +148,7 @@ final class Tlb {
         if (now == null) {
             return false;
         }
+        // At this level of FEAT_BBM, PTE_CONT may be set or cleared without a flush.
         if (bbmLevel >= Cpu.BBM_WITHOUT_ABORTS && held.isRefoldedAs(now)) {
             return true;
         }
@@ -190,6 +194,7 @@ final class Tlb {
 
     /** Reports and retires the stale translations whose flush was due before this return to user space. */
     private void leaveKernel(Returned returned) {
+        // The address space runs again, so it was not being torn down, and all its suspected violations count.
         suspects.confirm(returned.asid(), unused -> true);
         userThreads.add(returned.thread());
         if (threadsOwingFlush.remove(returned.thread())) {
@@ -206,7 +211,8 @@ final class Tlb {
 
     /**
      * Returns the event by which the translation had to be flushed, or null if there is still time. A user thread must
-     * flush before it returns. A kernel thread never returns, so it is late if it has slept and the process runs again.
+     * flush before it returns. A kernel thread never returns to user space. Its deadline is the first idle moment, when
+     * it must have been asleep, and is checked when a thread of the address space returns.
      */
     private @Nullable MmuEvent missedDeadline(StaleTranslation stale, Returned returned) {
         if (stale.store.thread() == returned.thread()) {

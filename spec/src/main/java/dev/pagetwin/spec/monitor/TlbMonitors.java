@@ -13,8 +13,8 @@ import java.util.function.Predicate;
 
 /**
  * The monitors for TLB maintenance in the model. Each looks at the hardware events of one step: the PTEs that it has
- * written, and the ranges that it has flushed. Those about stale TLB entries get their violations from
- * {@link ModelTlbs}, and report one check for each PTE concerned, so that coverage shows how often the rule applied.
+ * written, and the ranges that it has flushed. The monitors for stale TLB entries get their violations from
+ * {@link ModelTlbs}. They report one check for each PTE concerned, so that coverage shows how often the rule applied.
  */
 final class TlbMonitors {
     static final Monitor BREAK_BEFORE_MAKE = forNewPtes(MmuRule.BREAK_BEFORE_MAKE, unused -> true);
@@ -24,14 +24,15 @@ final class TlbMonitors {
     static final Monitor DIRTY_FOR_HARDWARE =
             new Monitor(MmuRule.DIRTY_FOR_HARDWARE, TlbMonitors::checkDirtyForHardware);
 
-    /** A flush that is deferred to the caller counts as part of the step. */
+    /** If the step leaves a flush to its caller, as batched unmapping does, that flush counts as part of the step. */
     static final Monitor NO_STALE_TRANSLATION =
             new Monitor(MmuRule.NO_STALE_TRANSLATION, TlbMonitors::checkNoStaleTranslation);
 
     /**
-     * An access that hits the TLB does not set the access flag, so a PTE that was made old must be flushed. On arm64,
-     * {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE} all do so, and the model has no other aging.
-     * The PTEs of a contpte block share the flag, so a flush of any of them is enough.
+     * An access that hits the TLB does not set the access flag, so a PTE that was made old (its access flag was
+     * cleared) must be flushed. On arm64, {@code folio_referenced}, {@code MADV_COLD} and {@code MADV_FREE} all do so,
+     * and the model has no other aging. The PTEs of a contpte block share the flag, so a flush of any of them is
+     * enough.
      */
     static final Monitor AGED_PTE_IS_FLUSHED = new Monitor(
             "AgedPteIsFlushed",
@@ -94,6 +95,7 @@ final class TlbMonitors {
 
     /** Whether one of the events flushes a PTE of the written PTE's contpte block, on the other CPUs too. */
     private static boolean flushesBlockOf(PteWritten written, int contPtes, List<HardwareEvent> events) {
+        // Round down to the first page of the block.
         int blockStart = written.va().index() / contPtes * contPtes;
         return events.stream()
                 .anyMatch(event -> event instanceof HardwareEvent.Flushed flush
@@ -101,7 +103,7 @@ final class TlbMonitors {
                         && flush.overlaps(written.mm(), blockStart, contPtes));
     }
 
-    /** Whether one of the violations consists in this write coming before a flush. */
+    /** Whether one of the violations says that this write came before the old entry was flushed. */
     private static boolean cameTooEarly(PteWritten written, int contPtes, List<Breach> breaches) {
         for (Breach breach : breaches) {
             if (Objects.equals(ModelTlbs.stored(written, contPtes), breach.other())) {
@@ -111,7 +113,10 @@ final class TlbMonitors {
         return false;
     }
 
-    /** Whether a write replaces a young entry, and the next valid one is old. {@code rest} begins with that write. */
+    /**
+     * Whether the write makes a young PTE old. The step may clear the PTE first and set it later, so this looks for the
+     * next valid value of the PTE in {@code rest}, the events from this write on.
+     */
     private static boolean agesEntry(PteWritten write, List<HardwareEvent> rest) {
         Translation was = write.was();
         if (was == null || !was.young()) {

@@ -103,7 +103,7 @@ final class FeatureTable {
             }
             case "needs" -> features.computeIfPresent(section, (name, old) -> new Feature(name, old.about(), words[1]));
             case "never" -> {
-                String[] othersAndReason = words[1].split(": ", 2);
+                String[] othersAndReason = words[1].split(": ", 2); // never A, B: reason
                 for (String other : othersAndReason[0].split(", ")) {
                     mentioned.add(other);
                     conflicts.put(Set.of(section, other), othersAndReason[1]);
@@ -164,17 +164,17 @@ final class FeatureTable {
     Preset generate(List<String> names) {
         Set<String> present = withParts(names);
         Bounds bounds = bounds(items("size", present), profile(items("set", present)));
-        List<String> off = items("off", present);
+        List<String> off = items("off", present); // whole operations, or argument values such as "mmap len=2"
         Set<String> enabled = new HashSet<>(items("on", present));
         off.forEach(enabled::remove);
 
         Set<String> paths = enabled.stream()
                 .map(name -> TableText.operation(name).path())
-                .filter(Preset.MORE::contains)
+                .filter(Preset.MORE::contains) // the core paths are always on
                 .collect(Collectors.toUnmodifiableSet());
         Preset unrestricted =
                 new Preset(String.join("+", names), String.join(" with ", names), bounds, paths, Set.of());
-        // A kernel path is switched on as a whole, so its unwanted operations must be disabled one by one.
+        // A path such as reclaim enables all operations reclaim.*, so the unwanted ones must be disabled singly.
         Set<String> disabled = new HashSet<>();
         for (OpKind kind : Ops.KINDS) {
             if (unrestricted.isOn(kind.path()) && !enabled.contains(kind.name())) {
@@ -189,7 +189,7 @@ final class FeatureTable {
         return new Preset(unrestricted.name(), unrestricted.theme(), bounds, paths, Set.copyOf(disabled));
     }
 
-    /** The features and all parts that they use. Unconditional {@code uses} lines are applied first. */
+    /** The features and the parts that they use. {@code uses} lines without an {@code if} are applied first. */
     private Set<String> withParts(List<String> names) {
         Set<String> present = new HashSet<>(names);
         present.add(BASE);

@@ -9,8 +9,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The features of {@code features.txt}, such as swap and fork, and their combinations. Each combination is a generated
- * {@link Preset} with a name like {@code swap+fork}: a small model in which those features can act on the same page, or
- * <em>meet</em>. Some pairs of features never can, and have no preset.
+ * {@link Preset} with a name like {@code swap+fork}: a small model in which those features can act on the same page.
+ * The features are then said to <em>meet</em>. Some pairs of features can never meet, and have no preset.
  */
 public final class Features {
     private static final FeatureTable TABLE = FeatureTable.parse(TableText.read(FeatureTable.FILE));
@@ -21,7 +21,7 @@ public final class Features {
     /** The names of {@link #ALL}. */
     public static final List<String> NAMES = ALL.stream().map(Feature::name).toList();
 
-    /** The features for which a user can write a design, that is, an own mechanism to be checked. */
+    /** The features for which a user can write a <em>design</em>: a mechanism of their own that is then checked. */
     public static final List<String> SUBJECTS = List.of("swap", "tag-storage", "contpte");
 
     /** The features that copy, move, change or remove the PTEs of any of the {@link #SUBJECTS}. */
@@ -34,7 +34,7 @@ public final class Features {
     /**
      * The preset that combines these features, given in any order.
      *
-     * @throws IllegalArgumentException if there is none, one is unknown, or two are incompatible
+     * @throws IllegalArgumentException if the list is empty, a name is unknown, or two features are incompatible
      */
     public static Preset preset(List<String> names) {
         if (names.isEmpty() || !NAMES.containsAll(names)) {
@@ -44,12 +44,12 @@ public final class Features {
         if (conflict != null) {
             throw new IllegalArgumentException(conflict);
         }
-        return GENERATED.computeIfAbsent(inOrder(names), TABLE::generate);
+        return GENERATED.computeIfAbsent(inTableOrder(names), TABLE::generate);
     }
 
     /** A sentence that says why two of these features cannot meet on a page, or null if all can. */
     public static @Nullable String conflict(List<String> names) {
-        for (List<String> pair : pairsOf(inOrder(names))) {
+        for (List<String> pair : pairsOf(inTableOrder(names))) {
             String reason = TABLE.conflict(pair.get(0), pair.get(1));
             if (reason != null) {
                 return pair.get(0) + " never meets " + pair.get(1) + ": " + reason;
@@ -68,7 +68,7 @@ public final class Features {
         return NAMES.containsAll(names) ? names : List.of();
     }
 
-    /** The presets of the compatible pairs that match. */
+    /** The presets of all compatible pairs of features that the predicate accepts. */
     static List<Preset> pairs(Predicate<List<String>> wanted) {
         return pairsOf(NAMES).stream()
                 .filter(wanted)
@@ -82,7 +82,10 @@ public final class Features {
         return pairsOf(NAMES).stream().filter(pair -> conflict(pair) != null).toList();
     }
 
-    /** Each of the {@link #SUBJECTS} with each two {@link #PTE_CHANGES}, and then the triples that the table lists. */
+    /**
+     * The presets of three features. First, each of the {@link #SUBJECTS} is combined with every pair of
+     * {@link #PTE_CHANGES}. The triples that {@code features.txt} lists follow.
+     */
     static List<Preset> triples() {
         List<Preset> triples = new ArrayList<>();
         for (String subject : SUBJECTS) {
@@ -94,7 +97,7 @@ public final class Features {
         return triples;
     }
 
-    private static List<String> inOrder(List<String> names) {
+    private static List<String> inTableOrder(List<String> names) {
         return NAMES.stream().filter(names::contains).toList();
     }
 

@@ -12,7 +12,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The swap and large folio operations that each Linux release lacks. The specification allows the behaviour of all
- * releases. A suffix in a preset's name, as in {@code tiny-large-swap-in@linux-7.3}, restricts it to one.
+ * releases. A suffix in a preset's name, as in {@code tiny-large-swap-in@linux-7.3}, restricts the preset to one
+ * release.
  *
  * <p>Each constant has its name, and then what it lacks: whole operations ({@code large-reuse}), or one value of an
  * argument ({@code split into=2}).
@@ -67,7 +68,7 @@ public enum LinuxRelease {
     private final String text;
     private final Set<String> lacking;
 
-    /** The names of the operations in {@link #lacking}. Other steps need no look at their arguments. */
+    /** The names of the operations that {@link #lacking} mentions. {@link #takes} accepts any other at once. */
     private final Set<String> restrictedOperations;
 
     /** @param lacking the disabled operations, in the format of {@link Preset#frozen} */
@@ -78,6 +79,7 @@ public enum LinuxRelease {
                 Stream.of(lacking).map(row -> row.split(" ")[0]).collect(Collectors.toSet());
     }
 
+    /** A release that lacks everything that a later release lacks, and some more operations. */
     LinuxRelease(String text, LinuxRelease later, String... alsoLacking) {
         this(text, Stream.concat(later.lacking.stream(), Stream.of(alsoLacking)).toArray(String[]::new));
     }
@@ -97,10 +99,12 @@ public enum LinuxRelease {
 
     /** The release of a kernel with this {@code uname -r}, or null if the model does not follow it. */
     public static @Nullable LinuxRelease ofKernel(String uname) {
-        return named("linux-" + uname.replaceFirst("^(\\d+\\.\\d+).*", "$1"));
+        // For example, 6.12.5-rc1 becomes 6.12.
+        String majorAndMinor = uname.replaceFirst("^(\\d+\\.\\d+).*", "$1");
+        return named("linux-" + majorAndMinor);
     }
 
-    /** Whether this release has the operation. */
+    /** Whether this release has the operation, with these values of its arguments. */
     public boolean takes(Op op) {
         OpKind kind = Ops.kindOf(op);
         if (!restrictedOperations.contains(kind.name())) {
@@ -118,6 +122,7 @@ public enum LinuxRelease {
 
     private Preset restrict(Preset preset) {
         Profile generic = preset.bounds().profile();
+        // The operation flush-slot drains the swap slot cache, so a release without it has no such cache.
         boolean hasSlotCache = generic.slotCache() && !lacking.contains("flush-slot");
         Profile releaseProfile = new Profile(
                 generic.save(), hasSlotCache, generic.device(), generic.scrub(), generic.claim(), generic.cpu());

@@ -79,12 +79,12 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return withBounds(bounds.withProfile(bounds.profile().withCpu(cpu)));
     }
 
-    /** This preset with a name that asks for one CPU, such as {@code contpte+zap@bbml3}. */
+    /** This preset on the given CPU, with that CPU as a suffix of its name, as in {@code contpte+zap@bbml3}. */
     public Preset onlyOn(Cpu cpu) {
         return new Preset(name + "@" + cpu.text(), theme, bounds, paths, frozen).on(cpu);
     }
 
-    /** This preset without the argument {@code race=}. */
+    /** This preset with the argument {@code race=} disabled, so that no other CPU races with its steps. */
     public Preset withoutRaces() {
         Set<String> disabled = new HashSet<>(frozen);
         disabled.add(Raced.ARGUMENT);
@@ -96,14 +96,17 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
         return bounds.cont() > 1 && !frozen.contains(Raced.ARGUMENT);
     }
 
-    /** Whether the preset has contpte, for which CPUs differ, and its name does not choose a CPU. */
+    /**
+     * Whether the CPU is still to be chosen. CPUs differ only for contpte, so this is true if the preset has contpte
+     * and its name has no CPU suffix.
+     */
     public boolean runsOnAnyCpu() {
         return bounds.cont() > 1 && !name.contains("@" + bounds.profile().cpu().text());
     }
 
     /**
-     * All steps that a search of this preset may try. There is one list for each of {@link Ops#KINDS}, with every
-     * enabled combination of arguments. The list of a disabled kind is empty.
+     * Returns the <em>alphabet</em>: all steps that a search of this preset may try. There is one list for each of
+     * {@link Ops#KINDS}, with every enabled combination of arguments. The list of a disabled kind is empty.
      */
     public List<List<Op>> alphabet() {
         List<List<Op>> kinds = new ArrayList<>();
@@ -119,8 +122,9 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     }
 
     /**
-     * Returns the member of an {@link #alphabet} that represents a step. An alphabet has no races, and injects only the
-     * failure of all tag allocations, so the race is removed and any injected failure is replaced by that one.
+     * Returns the member of an {@link #alphabet} that represents a step. The steps of an alphabet have no races, so any
+     * race is removed. The only failure of tag allocations in an alphabet is {@link Op.Alloc#FAILS}, where all of them
+     * fail. So any other injected failure is replaced by {@code FAILS}.
      */
     public static Op letterOf(Op step) {
         Op alone = Raced.without(step);
@@ -153,7 +157,8 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
 
     /** Whether pages are written to swap. */
     public boolean swapsOut() {
-        return !frozen.contains("reclaim.writeback") || isOn("pageout") && !frozen.contains("pageout.writepage");
+        boolean swapsAnonymousPages = !frozen.contains("reclaim.writeback");
+        return swapsAnonymousPages || (isOn("pageout") && !frozen.contains("pageout.writepage"));
     }
 
     /** One argument of an operation, in the format of {@link #frozen}. */
@@ -200,6 +205,7 @@ public record Preset(String name, String theme, Bounds bounds, Set<String> paths
     public List<String> operations() {
         return Ops.KINDS.stream()
                 .filter(this::enables)
+                // An operation is disabled in effect if one of its arguments has no enabled value.
                 .filter(kind -> kind.args().stream()
                         .allMatch(arg -> arg.domain(bounds).stream().anyMatch(value -> enables(kind, arg, value))))
                 .map(OpKind::name)

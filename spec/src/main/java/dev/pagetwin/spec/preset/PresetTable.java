@@ -63,7 +63,7 @@ final class PresetTable {
         return List.copyOf(presets);
     }
 
-    /** The names of the members of the family wide. */
+    /** The names of the presets that {@code twins} lines define. They form the family {@code wide}. */
     List<String> twins() {
         return List.copyOf(twins);
     }
@@ -82,6 +82,7 @@ final class PresetTable {
             aliases.put(words[1], words[2]);
         } else if (line.startsWith("twins ")) {
             String[] words = SPACES.split(line, 3);
+            // The line is "twins PREFIX NAME, NAME...". Each name gets the prefix, such as wide-3mms-.
             for (String original : words[2].split(", ")) {
                 twins.add(words[1] + original);
             }
@@ -91,7 +92,7 @@ final class PresetTable {
             presets.add(withProperty(current, words[0], words[1]));
         } else {
             String[] row = SPACES.split(line);
-            presets.add(new Preset(row[0], "", bounds(row), Set.of()));
+            presets.add(new Preset(row[0], /* theme= */ "", bounds(row), /* frozen= */ Set.of()));
         }
     }
 
@@ -147,6 +148,7 @@ final class PresetTable {
         };
     }
 
+    /** Parses an {@code on} line: the kernel paths, such as {@code mremap}, to enable beyond {@link Preset#CORE}. */
     private static Set<String> paths(String list) {
         Set<String> paths = list.equals("ALL") ? Preset.MORE : Set.of(list.split(", "));
         if (!Preset.MORE.containsAll(paths)) {
@@ -155,7 +157,10 @@ final class PresetTable {
         return paths;
     }
 
-    /** Expands groups and lists of values to the format of {@link Preset#frozen}. */
+    /**
+     * Parses an {@code off} line to the format of {@link Preset#frozen}. A group is replaced by its operations, and a
+     * list of argument values by one entry for each value.
+     */
     private Set<String> disabled(String list, Bounds bounds) {
         Set<String> expanded = new HashSet<>();
         for (String item : list.split(", ")) {

@@ -12,12 +12,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>generated from {@link Features}, such as {@code swap+fork};
- *   <li>derived from those by {@link Widening}, such as {@code wide-3mms-swap+fork};
+ *   <li>enlarged from a generated preset by {@link Widening}, such as {@code wide-3mms-swap+fork};
  *   <li>written by hand in {@code presets.txt}, such as {@code tiny-swap}.
  * </ul>
  *
- * <p>A <em>family</em> is a named group of presets, such as {@code pairs} or {@code tiny}. In a counterexample file the
- * preset's name is only information; the bounds beside it are authoritative.
+ * <p>A <em>family</em> is a named group of presets, such as {@code pairs} or {@code tiny}. A counterexample file names
+ * its preset only for the reader; a replay uses the bounds that the file lists.
  */
 public final class Presets {
     private static final PresetTable TABLE = PresetTable.read();
@@ -39,7 +39,8 @@ public final class Presets {
 
     /**
      * The presets of random tests: the hand-written ones, each pair with fork or one of the {@link Features#SUBJECTS},
-     * and the triples. Other pairs would only take their time, since the medium presets have all operations.
+     * and the triples. The other pairs would add nothing but run time, since the hand-written {@code medium} presets
+     * enable all operations.
      */
     public static List<Preset> forRandomTests() {
         return ForRandomTests.PRESETS;
@@ -86,9 +87,9 @@ public final class Presets {
         if (cpu != null) {
             return generic.runsOnAnyCpu() ? generic.onlyOn(cpu) : null;
         }
-        return generic.name().contains("@linux")
-                ? null
-                : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
+        // The suffix is no CPU, so it must be a release. A preset can have only one release.
+        boolean hasRelease = generic.name().contains("@linux");
+        return hasRelease ? null : LinuxRelease.restrict(generic, name.substring(suffixStart + 1));
     }
 
     private static @Nullable Preset withoutSuffix(String name) {
@@ -120,7 +121,7 @@ public final class Presets {
         return preset;
     }
 
-    /** The presets that a name means: itself, or all members of a family. */
+    /** Returns the preset of this name if there is one, and otherwise all members of the family of this name. */
     public static List<Preset> family(String name) {
         Preset exact = named(name);
         if (exact != null) {
@@ -134,10 +135,14 @@ public final class Presets {
                 .toList();
     }
 
-    /** The members of a family, even if one of them has the name of the family; empty for an unknown name. */
+    /**
+     * The members of a family, or an empty list for an unknown name. Unlike {@link #family}, this never takes the name
+     * to mean a single preset.
+     */
     public static List<Preset> members(String family) {
         return switch (family) {
             case "pairs" -> Features.pairs(pair -> true);
+            // The pairs of a feature that users can design (a subject) with shmem or with a change of PTEs.
             case "core" ->
                 Features.pairs(pair ->
                         hasSubject(pair) && (Features.PTE_CHANGES.contains(pair.get(1)) || pair.contains("shmem")));

@@ -32,9 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * or swap, is acting on the page. {@link Meeting} uses them to confirm that a preset which combines features reaches a
  * state in which they all act on one page.
  *
- * <p>A state has no history. So some predicates infer an earlier step from the way in which {@code features.txt}
- * restricts the feature's presets. Others ask whether a step could be taken now, which is so if its {@code guard}
- * returns null.
+ * <p>A state does not record the steps that led to it. So some predicates infer an earlier step from the restrictions
+ * in {@code features.txt}; {@link #isMoved} is an example. Others ask whether a step can be taken now. An operation's
+ * {@code guard} returns the reason to reject it, so null means that it can be taken.
  */
 record UserPage(Machine m, MmId mm, Va va) {
     Mm space() {
@@ -102,17 +102,17 @@ record UserPage(Machine m, MmId mm, Va va) {
         return vma != null && test.test(vma);
     }
 
-    /** Whether the page has tag storage, waits for it, or lies in it. */
+    /** Whether the page has tag storage reserved, waits for a reservation, or lies in a tag storage block. */
     boolean usesTagStorage() {
         Pfn frame = frame();
         boolean waits = pte() instanceof Pte.Present entry && entry.waits();
         return waits || (frame != null && (m.page(frame).reserved() || m.blockAround(frame) != null));
     }
 
-    /** Whether the PTEs of the page's contpte block map one folio in order, with equal attributes. */
+    /** Whether the PTEs of the page's contpte block map one folio in order, and differ only in dirty and young. */
     boolean isInWholeBlock() {
         int size = m.bounds().contPtes();
-        Va start = Va.of(va.index() / size * size);
+        Va start = Va.of(va.index() / size * size); // rounded down to the block
         Pte.Present first = space().present(start);
         if (first == null || !m.bounds().inRange(start, size)) {
             return false;
@@ -124,7 +124,7 @@ record UserPage(Machine m, MmId mm, Va va) {
                                 && entry.unmarked().equals(first.unmarked().withPage(frames.get(i))));
     }
 
-    /** Whether fork copies the PTE next, or another process shares the frame or the slot. */
+    /** Whether the next step of a fork copies the PTE, or another process shares the frame or the slot. */
     boolean isForked() {
         if (space().call() instanceof Call.Forking call && call.next().equals(va)) {
             return true;
@@ -194,12 +194,12 @@ record UserPage(Machine m, MmId mm, Va va) {
                 && m.folio(frame).to() == null;
     }
 
-    /** Whether the page is a KSM page, or KSM tries it next and must notice its pin. */
+    /** Whether the page is a KSM page, or is a pinned page that KSM can try to merge in the next step. */
     boolean isMerged() {
         return folioIs(Folio::ksm) || (isPinned() && new Ksm.Protect(mm, va, /* busy= */ false).guard(m) == null);
     }
 
-    /** Whether khugepaged has locked the page, or has collapsed it. In its presets, nothing else makes large folios. */
+    /** Whether khugepaged has locked or collapsed the page. Presets with collapse have no other large folios. */
     boolean isCollapsed() {
         boolean isLocked = space().call() instanceof Call.Collapsing call && call.ptesLocked(va);
         return isLocked || folioIs(Folio::large);
@@ -210,8 +210,8 @@ record UserPage(Machine m, MmId mm, Va va) {
     }
 
     /**
-     * Whether the PTE maps the zero page, can do so next, or once did. In its presets without large folios, every
-     * anonymous page begins as the zero page.
+     * Whether the PTE maps the zero page, can do so next, or once did. If a preset has this feature and no large folios
+     * (order 0), every anonymous page has begun as the zero page.
      */
     boolean usesZeroPage() {
         return mapsZeroPage()

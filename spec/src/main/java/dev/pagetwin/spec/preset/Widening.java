@@ -16,23 +16,24 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The rules that derive a slightly larger preset, called a <em>twin</em>, from a generated one. Most presets have one
- * swap slot and at most two processes, and so cannot show a bug that needs more. A twin can do all that its original
- * can, and has the original's name with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a goal: a state that
- * only the twin can reach, and that its search must find.
+ * swap slot and at most two processes, and so cannot show a bug that needs more. A twin can take every step that its
+ * original can take, and has the original's name with a prefix, as in {@code wide-3mms-swap+fork}. Each rule has a
+ * goal: a state that only the twin can reach, and that its search must find.
  */
 public enum Widening {
-    /** A second swap slot for a preset that swaps to one, and a second page to fill it. */
+    /** For a preset that swaps and has one swap slot: adds a second slot, and a second page to fill it. */
     TWO_SLOTS("wide-2slots-", "two pages in swap at once"),
 
-    /** A third process for a preset that forks once. */
+    /** For a preset with two processes: adds a third process. */
     THREE_MMS("wide-3mms-", "three live processes");
 
     /** The name of the group of twins that are searched exhaustively. */
     public static final String FAMILY = "wide";
 
     /**
-     * The kernel paths that work on an added address: those that bring a page in, move it, and swap it out and in. All
-     * others keep to the first address, since a second page with every operation squares the number of states.
+     * The kernel paths that may work on the second address, if a twin gets one. These paths fault a page in, migrate
+     * it, and swap it out and in. All other paths are limited to the first address, since two pages with every
+     * operation would square the number of states.
      */
     private static final Set<String> PATHS_OF_SECOND_PAGE =
             Set.of("mmap", "fault", "zero-page", "shmem", "migrate", "reclaim", "pageout", "swap-in", "unuse");
@@ -45,7 +46,7 @@ public enum Widening {
         this.goal = goal;
     }
 
-    /** The rule that the name of a preset asks for, or null if that is no twin. */
+    /** Returns the rule whose prefix the preset's name has, or null if the preset is no twin. */
     public static @Nullable Widening in(String presetName) {
         for (Widening widening : values()) {
             if (presetName.startsWith(widening.prefix)) {
@@ -90,11 +91,12 @@ public enum Widening {
 
     private Bounds widen(Bounds bounds) {
         if (this == THREE_MMS) {
-            return bounds.withSizes(3, bounds.vas(), bounds.slots());
+            return bounds.withSizes(/* newMms= */ 3,  bounds.vas(), bounds.slots());
         }
-        // A second process or a second address holds the other page. In shmem, that page also needs an offset.
+        // The second slot needs a second page. If the preset has two processes, each has a page already. Otherwise a
+        // second address is added. A second shmem page also needs a second offset in the file.
         int vas = bounds.mms() == 1 ? Math.max(2, bounds.vas()) : bounds.vas();
-        Bounds wider = bounds.withSizes(bounds.mms(), vas, 2);
+        Bounds wider = bounds.withSizes(bounds.mms(), vas, /* newSlots= */ 2);
         return bounds.offsets() == 1 ? wider.withOffsets(2) : wider;
     }
 

@@ -31,12 +31,12 @@ import java.util.Set;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The ways in which a <em>design</em>, a user's own mechanism for tags or contpte, may differ from the operations,
- * which describe arm64's mechanism. The checker takes each step in both, and asks here whether a difference is allowed.
- * A design chooses:
+ * The ways in which a <em>design</em>, a user's own mechanism for tags or contpte, may differ from the specification,
+ * which describes arm64's mechanism. The checker takes each step in both, and asks here whether a difference is
+ * allowed. A design chooses:
  *
  * <ol>
- *   <li>how often saving tags allocates, and whether its store can be full ({@link #outcome});
+ *   <li>how often saving tags allocates, and whether its store of saved tags can be full ({@link #outcome});
  *   <li>when a page gets its tags, {@code PG_mte_tagged} and tag storage, and which tags to save ({@code adopt});
  *   <li>what free frames hold ({@link #withoutFreeTags});
  *   <li>where the tags of a page are while it is swapped or migrated, and which lock guards them ({@link #permits});
@@ -54,9 +54,9 @@ public final class Refinement {
     // ---- allocation
 
     /**
-     * The specification's step, given the design's result. An injected failure of a tag allocation counts only if the
-     * design reports it. A design may also refuse a save because its store is full or locked; the page then stays in
-     * memory.
+     * The specification's step, given the design's result. A tag allocation fails in the specification only if the
+     * design reports ENOMEM, even if a failure was injected. A design may also refuse a save because its store is full
+     * or locked; the page then stays in memory.
      */
     public static Outcome outcome(Op op, Machine before, Result designResult) {
         Outcome specified = op.apply(before);
@@ -70,9 +70,7 @@ public final class Refinement {
         return isAllowed ? chosen(op, designResult).step(before) : specified;
     }
 
-    /**
-     * The step that a design has in effect taken: one whose tag allocation fails exactly if the design reports ENOMEM.
-     */
+    /** Returns the operation, changed so that its tag allocation fails exactly if the design has reported ENOMEM. */
     public static Op chosen(Op op, Result designResult) {
         if (op instanceof Raced raced) {
             return new Raced(chosen(raced.alone(), designResult), raced.race());
@@ -87,8 +85,8 @@ public final class Refinement {
     }
 
     /**
-     * Whether the design's store may already hold other tags: those of another slot, or of another swap entry for this
-     * slot. Only then may it refuse a save without an injected failure.
+     * Whether the design's store may already hold other tags: tags saved for another slot, or for another swap entry of
+     * this slot. Only then may the design refuse a save without an injected failure.
      */
     private static boolean storeMayBeFull(Op op, Machine m) {
         // A shmem page gets its slot in this step. Any other page has one already.
@@ -101,9 +99,7 @@ public final class Refinement {
 
     // ---- initialising, saving and restoring
 
-    /**
-     * The promise that the design's state breaks, or null if it differs from the specification's only by its choices.
-     */
+    /** The promise that the design's state breaks, or null if the state differs only by the allowed choices. */
     public static @Nullable DesignPromise brokenBy(Machine specified, Machine design) {
         Machine adopted = design == specified ? design : adopt(specified, design);
         if (adopted.equals(design)) {
@@ -152,7 +148,7 @@ public final class Refinement {
         return chosen.tagged() ? page.withTags(chosen.tags()) : page.withoutTags(chosen.tagState());
     }
 
-    /** The design's state without the tags and tag flags of free frames. It may reset them when it allocates. */
+    /** The design's state without the tags and tag flags of free frames. A design may reset these at allocation. */
     public static Machine withoutFreeTags(Machine design) {
         Machine out = design;
         for (Pfn pfn : design.bounds().pfns()) {
@@ -164,8 +160,8 @@ public final class Refinement {
     }
 
     /**
-     * Whether a correct design may never get to run this operation. For example, KSM does not merge tagged pages, so it
-     * never merges under a design that tags every page.
+     * Whether it is acceptable that this operation never runs under a design. For example, KSM does not merge tagged
+     * pages, so it never merges under a design that tags every page.
      */
     public static boolean mayNeverRun(String operation) {
         return Set.of("mprotect.clear-tags", "tag-init", "ksm.merge", "ksm.merge-zero", "zero-page.remap")
@@ -211,8 +207,8 @@ public final class Refinement {
     }
 
     /**
-     * Leaves out the pages that are in the swap cache, being swapped in, or migrating. Their tags are judged when they
-     * are mapped, or when swap alone has them.
+     * Leaves out the pages that are in the swap cache, being swapped in, or migrating. A design may keep their tags
+     * anywhere, so these are checked only once the page is mapped again, or exists only on the swap device.
      */
     private static Machine withoutPagesInTransit(Machine m) {
         Machine out = m;

@@ -6,9 +6,9 @@ import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A system call or page fault that is suspended between two steps. An address space has at most one: other threads may
- * access memory meanwhile, but anything that needs {@code mmap_lock} waits. So faults of two processes can race, but
- * two faults of one process cannot.
+ * A system call or page fault that takes several steps of the model, and is suspended between two of them. An address
+ * space has at most one: other threads may access memory meanwhile, but anything that needs {@code mmap_lock} waits. So
+ * faults of two processes can race, but two faults of one process cannot.
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Call
@@ -38,7 +38,7 @@ public sealed interface Call
         return 0;
     }
 
-    /** munmap, shrinking mremap, MADV_DONTNEED or exit; the PTEs from first to last remain to be zapped. */
+    /** munmap, shrinking mremap, MADV_DONTNEED or exit. The PTEs {@code first} to {@code last} are still to clear. */
     record Zapping(Va first, Va last, ZapReason reason) implements Call {
         @Override
         public boolean writeLocked() {
@@ -46,7 +46,7 @@ public sealed interface Call
         }
     }
 
-    /** fork; the populated PTEs from next on are still to be copied to the child. */
+    /** A fork. The populated PTEs from {@code next} on are still to be copied to the child. */
     record Forking(MmId child, Va next) implements Call {
         @Override
         public boolean writeLocked() {
@@ -55,12 +55,12 @@ public sealed interface Call
     }
 
     /**
-     * mprotect; the present and migration entries from next to last are still to be changed.
+     * An mprotect. The present and migration entries from {@code next} to {@code last} are still to be changed.
      *
-     * @param clearing whether the tags of the page at next are being cleared, under {@code PG_mte_lock} and the
+     * @param clearing whether the tags of the page at {@code next} are being cleared, under {@code PG_mte_lock} and the
      *     page table lock
-     * @param sawUntagged whether the call has found the page at next untagged, and holds only the page table lock so
-     *     far
+     * @param sawUntagged whether the call has found the page at {@code next} untagged. It holds the page table lock,
+     *     but has not taken {@code PG_mte_lock} yet
      */
     record Protecting(Va next, Va last, boolean clearing, boolean sawUntagged) implements Call {
         /** A call that is not suspended between the test of {@code PG_mte_tagged} and the lock. */
@@ -94,7 +94,7 @@ public sealed interface Call
             Va from, int len, Va to, int size, @Nullable Va next, boolean back) implements Call {
         /** A call that has not moved anything yet. */
         public Moving(Va from, int len, Va to, int size) {
-            this(from, len, to, size, null, /* back= */ false);
+            this(from, len, to, size, /* next= */ null, /* back= */ false);
         }
 
         public Moving at(Va value) {
@@ -103,7 +103,7 @@ public sealed interface Call
 
         /** The rollback of this move. */
         public Moving reversed() {
-            return new Moving(to, size, from, len, null, /* back= */ true);
+            return new Moving(to, size, from, len, /* next= */ null, /* back= */ true);
         }
 
         /** Whether this page must be unmapped before the move starts. */
@@ -142,7 +142,7 @@ public sealed interface Call
         }
     }
 
-    /** A tracer that has written a tag of a page, on which it holds a reference, and not marked it dirty yet. */
+    /** A ptrace call that has written a tag, and has yet to mark the page dirty. It holds a reference on the page. */
     record Poking(Pfn page) implements Call {
 
         @Override
@@ -152,9 +152,9 @@ public sealed interface Call
     }
 
     /**
-     * A fault that claims tag storage for the folio of a page, on which it holds a reference. There is one at a time.
+     * A fault that reserves tag storage for the folio of a page, and holds a reference on it. Only one runs at a time.
      *
-     * @param next the first frame of the block that is claimed next; the folio's blocks before it are settled
+     * @param next the first frame of the tag storage block to reserve next; earlier blocks need no more work
      * @param tries how often reserving that block has failed because its data could not be migrated
      * @param allocating whether the folio is new, and is mapped at va only once it has tag storage
      */
@@ -164,7 +164,7 @@ public sealed interface Call
             this(va, page, next, tries, /* allocating= */ false);
         }
 
-        /** This reservation at another block or attempt. */
+        /** This reservation, now at the given block and with the given number of failed tries. */
         public Reserving at(Pfn block, int failures) {
             return new Reserving(va, page, block, failures, allocating);
         }
@@ -179,7 +179,7 @@ public sealed interface Call
      * A fault on a swap entry.
      *
      * @param page the page found or read, with a reference, or null while there is none yet
-     * @param bypass whether the page bypassed the swap cache, which claims the slot
+     * @param bypass whether the read bypasses the swap cache. Other faults on the slot must then wait
      */
     record SwappingIn(Va va, SlotId slot, @Nullable Pfn page, boolean bypass) implements Call {
         /**
@@ -202,7 +202,7 @@ public sealed interface Call
 
     /**
      * A swap fault that has freed the slot but not yet installed the PTE. The stale swap entry is still in the page
-     * table, and its slot may be reused. The page table lock hides it, so the model treats the PTE as none.
+     * table, and its slot may be reused. The page table lock hides the entry, so the model treats the PTE as empty.
      *
      * @param page the page that is about to be mapped, with a reference
      */
@@ -223,7 +223,7 @@ public sealed interface Call
      * A khugepaged collapse in progress.
      *
      * @param va the first page of the range, which is inaccessible meanwhile
-     * @param order its size
+     * @param order the range has 2^order pages
      * @param to the new folio's first page, with a reference
      * @param copied whether the content has been copied
      */

@@ -8,12 +8,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One allocation: 2^order pages under one lock, naturally aligned. Folios are keyed by their first page; a frame that
  * belongs to none is free. Whatever is per page (data, tags, {@code PG_mte_tagged}) is in {@link Page}.
  *
- * @param order the size
- * @param lock the path that has isolated the folio and holds its lock between two steps
+ * @param order the folio has 2^order pages
+ * @param lock who has isolated the folio and holds its lock between two steps, such as reclaim or migration
  * @param to the migration destination once allocated, else null
  * @param dirty whether memory is newer than the swap device
  * @param writeback whether an asynchronous device is still writing
- * @param slot the slot of the first page while the folio is in the swap cache, else null; the others follow it
+ * @param slot the slot of the first page while the folio is in the swap cache, else null. Further pages have the
+ *     following slots
  * @param lazyFree whether reclaim may discard it instead of swapping it out (not {@code PG_swapbacked})
  * @param ksm whether it is a KSM page ({@code PageKsm}): its content never changes, as others are merged into it
  */
@@ -40,13 +41,14 @@ public record Folio(
 
     /** A new order-0 folio. */
     public static final Folio NEW =
-            new Folio(0, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, null);
+            new Folio(0, FolioLock.NONE, /* to= */ null, /* dirty= */ false, /* writeback= */ false, /* slot= */ null);
 
     /** A new folio of this order. */
     public static Folio of(int order) {
         return order == 0
                 ? NEW
-                : new Folio(order, FolioLock.NONE, null, /* dirty= */ false, /* writeback= */ false, null);
+                : new Folio(
+                        order, FolioLock.NONE, /* to= */ null, /* dirty= */ false, /* writeback= */ false, /* slot= */ null);
     }
 
     /** How many pages. */
@@ -72,7 +74,7 @@ public record Folio(
         return to != null && to.empty();
     }
 
-    /** Whether migration has a destination for the copy, but has neither committed nor rolled back. */
+    /** Whether migration has allocated a destination, and that destination has not replaced the folio yet. */
     public boolean copyUncommitted() {
         return to != null && !to.moved();
     }
@@ -94,6 +96,7 @@ public record Folio(
         return to.page();
     }
 
+    /** Whether the folio is in the swap cache. */
     public boolean cached() {
         return slot != null;
     }
@@ -131,7 +134,10 @@ public record Folio(
         return new Folio(order, lock, to, dirty, writeback, slot, lazyFree, /* ksm= */ true);
     }
 
-    /** This destination with the source's flags and swap slot ({@code folio_migrate_flags}). */
+    /**
+     * Returns this folio, a migration destination, with the flags and swap slot of the source {@code other}
+     * ({@code folio_migrate_flags}).
+     */
     public Folio inPlaceOf(Folio other) {
         return new Folio(order, lock, to, other.dirty, writeback, other.slot, other.lazyFree, other.ksm);
     }
