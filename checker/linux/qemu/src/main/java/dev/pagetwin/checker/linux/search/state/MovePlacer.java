@@ -12,7 +12,8 @@ import java.util.List;
 
 /**
  * Turns a {@link Move} into a call with real page numbers, for {@link AddressSpace#place}. A move names its pages
- * relative to the folio under test, such as "the head page", and its destination as a window of the {@link Mapping}.
+ * relative to the folio under test, such as "the head page", and its destination as a window. A <em>window</em> is one
+ * of a few address ranges of the folio's size; see {@link Mapping}. The folio starts in the first window.
  *
  * @param memory the specification's state before the move
  * @param earlierCalls the calls that led to that state
@@ -63,6 +64,7 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         if (vma.fileBacked()) {
             return vma.offset();
         }
+        // The VMA has no file offset. Use the position relative to the folio, or the address for the next pages.
         return move.part() == Part.NEXT ? range.va() : range.va() - folio.va();
     }
 
@@ -84,8 +86,8 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
 
     /**
      * Returns the mmap that a move stands for. The move's arguments are changes to the mmap that first mapped the
-     * folio. An argument that has the same value in both is reset to 0, its default. So {@code mmap mte=yes} maps a
-     * tagged folio again without tags, and an untagged one with tags.
+     * folio. If the move repeats a value that the first mmap has already, that argument is reset to 0, its default. So
+     * {@code mmap mte=yes} maps a tagged folio again without tags, and an untagged one with tags.
      */
     private Call applyToFirstMmap(Call changes) {
         Call mmap = mapping.mmap();
@@ -129,7 +131,10 @@ record MovePlacer(Mapping mapping, Memory memory, List<Call> earlierCalls) {
         return va == folio.va() ? 0 : va;
     }
 
-    /** Returns the number for the child of a fork: the first that is not in use, or else the last. */
+    /**
+     * Returns the number for the child of a fork: the lowest number that is not in use. If all are in use, the highest
+     * number is returned.
+     */
     private int freeProcessNumber() {
         int mm = 0;
         while (mm < Memory.PROCESSES - 1 && memory.alive(mm)) {

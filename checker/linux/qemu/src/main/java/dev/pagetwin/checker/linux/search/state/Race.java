@@ -13,11 +13,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * second thread makes one or more calls. A race with its timing set is also called a <em>schedule</em>.
  *
  * @param path what runs before the race; the VM is saved there
- * @param calls the interrupted call, with its {@link Arg#DELAY}, and those of the second thread
+ * @param calls the interrupted call, with its {@link Arg#DELAY}, followed by the calls of the second thread
  * @param observation the calls that report the outcome
  * @param readBack the calls that then swap the pages out and read them back
- * @param unchecked whether the specification leaves the race open, so that only crashes, TLB rules and invariants judge
- *     it
+ * @param unchecked whether the specification does not define the race's results. The race can then fail only by a
+ * crash, or by breaking a TLB rule or an invariant.
  */
 public record Race(Program path, List<Call> calls, List<Call> observation, List<Call> readBack, boolean unchecked) {
     /**
@@ -28,19 +28,21 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
             List.of(Call.of(CallType.SLEEP).with(Arg.RACE, 1), Call.of(CallType.SLEEP));
 
     /**
-     * Builds a race in a state. Returns null if the executor cannot run the calls at once, or they leave no process.
+     * Builds a race in a state. Returns null if the executor cannot run the calls at once, or if no process is alive
+     * afterwards.
      */
     public static @Nullable Race of(AddressSpace from, int cpus, List<Call> calls) {
         List<Call> racing = new ArrayList<>(calls);
+        // race=N on a call means that it races against the N calls that follow it.
         racing.set(0, calls.get(0).with(Arg.RACE, calls.size() - 1));
         AddressSpace after = from.then(racing);
         if (after == null) {
             return null;
         }
         List<Call> observation = new ArrayList<>(after.awaitIo());
-        observation.addAll(after.observation(false));
+        observation.addAll(after.observation(/* withCounters= */ false));
         observation.add(after.observe("file"));
-        // Reclaim and migration do not see a page that is in an LRU batch.
+        // The path ends by draining the LRU batches, since reclaim and migration do not see a page in a batch.
         Program path = new Program(onCpus(from.program().setup(), cpus), FIRST_RACE)
                 .then(from.program(List.of(from.drain())).calls());
         return new Race(
@@ -48,8 +50,8 @@ public record Race(Program path, List<Call> calls, List<Call> observation, List<
     }
 
     /**
-     * Adapts a setup to a number of CPUs. The guest with two also has {@link Arg#KMEM}, and gets no memory limit, which
-     * its page tables and stacks would use up.
+     * Adapts a setup to a number of CPUs. With two CPUs, kernel memory is charged to the cgroup too ({@link Arg#KMEM}).
+     * Page tables and stacks would then use up a memory limit, so the limit is removed.
      */
     public static Call onCpus(Call setup, int cpus) {
         return cpus == 1

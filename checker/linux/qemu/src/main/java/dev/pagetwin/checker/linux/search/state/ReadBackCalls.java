@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * only a few sample pages of each window are read.
  */
 final class ReadBackCalls {
-    /** The byte with which the read-back tests write protection. No move stores it. */
+    /** The byte that is stored to test whether a page is write-protected. The tested calls never store this value. */
     private static final int PROBE_DATA = 41;
 
     private final AddressSpace space;
@@ -88,7 +88,7 @@ final class ReadBackCalls {
 
     /**
      * Returns the calls that evict some windows and read sample pages of each. A page is made readable first if need
-     * be, and is also read by the KVM guest if that has stored tags.
+     * be, and a KVM guest that has stored tags reads its tags too.
      */
     private List<Call> evictAndRead(List<Range> windows) {
         List<Range> accessedRanges = new ArrayList<>();
@@ -113,8 +113,8 @@ final class ReadBackCalls {
     }
 
     /**
-     * Returns the calls that show whether userfaultfd write-protects the pages. A store shows that, except in
-     * asynchronous mode, where pagemap is asked before and after the stores.
+     * Returns the calls that show whether userfaultfd write-protects the pages. Normally a store is enough, since it
+     * faults to the handler. In asynchronous mode it does not, so pagemap is also read before and after the stores.
      */
     private List<Call> probeWriteProtection(List<Range> windows, List<Range> pages) {
         List<Call> pagemapQueries = windows.stream()

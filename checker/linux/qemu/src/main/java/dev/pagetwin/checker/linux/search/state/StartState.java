@@ -56,10 +56,12 @@ public record StartState(List<Value> values) {
     }
 
     public Value get(String dimension) {
-        return values.get(Dimension.named(dimension).values().get(0).dimension());
+        // Each value knows the index of its dimension.
+        int index = Dimension.named(dimension).values().get(0).dimension();
+        return values.get(index);
     }
 
-    /** Returns the items whose guards hold in this state. */
+    /** Returns the items that apply in this state. An item's guard lists the conditions under which it applies. */
     <T> List<T> applying(List<Guarded<T>> items) {
         List<T> applying = new ArrayList<>();
         for (Guarded<T> guarded : items) {
@@ -73,15 +75,18 @@ public record StartState(List<Value> values) {
     /** The value that only one half of the pages has, or null if the halves are alike. */
     @Nullable
     Value halvedValue() {
+        // The value of the dimension "half" is the name of another dimension.
         return is("half=none") ? null : get(get("half").name());
     }
 
-    /** Whether the half with the {@link #halvedValue} is the one at the lower addresses. */
+    /** Whether the lower half of the pages gets the {@link #halvedValue}. */
     boolean usesLowerHalf() {
         return is("side=lower");
     }
 
-    /** The values that an observation of the folio's head, middle and tail page does not contradict. */
+    /**
+     * Returns the values whose claims all hold for the observed {@code pages}: the folio's head, middle and tail page.
+     */
     public List<Value> confirmedBy(List<PageState> pages) {
         return values.stream()
                 .filter(value -> claims(value).stream().allMatch(claim -> claim.holds(this, pages)))
@@ -94,8 +99,8 @@ public record StartState(List<Value> values) {
     }
 
     /**
-     * Returns the claims of a value that apply in this state. In a halved state only those of the dimension
-     * {@code half} do, since the others assume a uniform folio.
+     * Returns the claims of a value that apply in this state. In a halved state, only the claims of the dimension
+     * {@code half} apply. The claims of other dimensions assume that all pages are alike.
      */
     private List<PageClaim> claims(Value value) {
         return halvedValue() == null || value.equals(get("half")) ? applying(value.shows()) : List.of();

@@ -49,7 +49,7 @@ final class StartStateBuilder {
         return space;
     }
 
-    /** One mmap, or one for each half if the halved value is an argument of mmap. */
+    /** Returns the mmap of the folio. If the halves need different arguments of mmap, each half gets its own mmap. */
     private List<Call> mmaps() {
         Call mmap = mapping.mmap();
         if (halvedValue == null) {
@@ -70,6 +70,7 @@ final class StartStateBuilder {
         return AddressSpace.on(mmap, pages).with(Arg.OFF, Mapping.mapsFile(mmap) ? pages.va() : 0);
     }
 
+    /** Returns the pages that a step acts on: the pages that have its value, the other half, or the whole folio. */
     private Range pagesOf(BuildStep step, Value value, Range folio) {
         return switch (step.scope()) {
             case OWN -> value.equals(halvedValue) ? half(folio, start.usesLowerHalf()) : folio;
@@ -92,7 +93,7 @@ final class StartStateBuilder {
         };
     }
 
-    /** Returns the calls that store to the start of each page, and for a file also to its last granule. */
+    /** Returns the calls that store to the start of each page, and for a file also to the page's last 16 bytes. */
     private List<Call> write(Range pages, AddressSpace space) {
         List<Call> stores = new ArrayList<>();
         if (Mapping.mapsFile(mapping.mmap())) {

@@ -17,7 +17,7 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Knows which {@link StartState}s can be built on one kernel, and finds a valid state near a wanted one. Immutable.
+ * Knows which {@link StartState}s can be built on one kernel, and repairs an invalid state with few changes. Immutable.
  *
  * <p>A start state has one <em>value</em> in each {@link Dimension}, such as {@code folio=pmd} or {@code place=swap}.
  * Not all values go together.
@@ -74,8 +74,8 @@ public final class StartStates {
     }
 
     /**
-     * Returns the values of earlier dimensions with which the kernel or the executor cannot build a value. Each pair is
-     * thus examined once.
+     * Returns the values that the kernel or the executor cannot combine with {@code value}. Only earlier dimensions are
+     * searched, so that each pair is examined once.
      *
      * @param mappings the setup and mmap calls of each value on its own, by the value's id
      */
@@ -98,9 +98,9 @@ public final class StartStates {
     }
 
     /**
-     * Turns the {@code needs} lines of a value into conflicts. Such a line demands some conditions, and may apply only
-     * if others, its <em>guard</em>, hold. So there is a conflict wherever the guard holds and a demanded condition
-     * does not.
+     * Turns the {@code needs} lines of a value into conflicts. A line lists required conditions. It may begin with a
+     * <em>guard</em>: further conditions that say when the line applies. Each required condition gives one conflict:
+     * the guard holds, and the required condition does not.
      */
     private static List<Conflict> violationsOfNeeds(Value value) {
         List<Conflict> violations = new ArrayList<>();
@@ -117,7 +117,8 @@ public final class StartStates {
 
     /**
      * Returns the calls that the kernel must support to build a value. Steps that apply only in a halved state are left
-     * out. Otherwise a kernel without zswap could not have {@code place=swap} at all.
+     * out. For example, {@code place=swap} uses zswap only in some halved states, and must stay available on a kernel
+     * without zswap.
      */
     private static List<Call> callsOf(Value value) {
         List<Call> calls = new ArrayList<>();
@@ -153,6 +154,7 @@ public final class StartStates {
 
     /** Whether a state is valid on this kernel. */
     public boolean contains(StartState state) {
+        // With all values fixed, vary() can repair nothing, so it succeeds only for a valid state.
         return vary(state, state.values()) != null;
     }
 
@@ -198,8 +200,8 @@ public final class StartStates {
     }
 
     /**
-     * Finds the applying conflict with the fewest free dimensions, and returns those dimensions. Returns null if no
-     * conflict applies.
+     * Among the conflicts that apply to {@code values}, finds the conflict with the fewest dimensions that may still
+     * change. Returns these free dimensions. Returns null if no conflict applies.
      */
     private @Nullable List<Integer> tightestConflict(List<Value> values, BitSet fixed) {
         List<Integer> tightest = null;
@@ -209,7 +211,7 @@ public final class StartStates {
                     List<Integer> freeDimensions = new ArrayList<>(List.of(value.dimension()));
                     conflict.conditions().forEach(condition -> freeDimensions.add(condition.dimension()));
                     freeDimensions.removeIf(fixed::get);
-                    // The later dimension gives way, so that a state keeps its backing and its folio if it can.
+                    // Later dimensions are changed first, so that a state keeps its backing and its folio if it can.
                     freeDimensions.sort(Comparator.reverseOrder());
                     if (tightest == null || freeDimensions.size() < tightest.size()) {
                         tightest = freeDimensions;
@@ -222,7 +224,7 @@ public final class StartStates {
 
     /**
      * Returns a short list of states in which every valid pair of values occurs, and every valid triple of the values
-     * that describe the page; see {@link CoveringArray}. The plainest state is first.
+     * that describe the page; see {@link CoveringArray}. The state that is closest to the default comes first.
      */
     public List<StartState> covering(Dice dice) {
         return new CoveringArray(values -> vary(StartState.DEFAULT, values), dice).build();

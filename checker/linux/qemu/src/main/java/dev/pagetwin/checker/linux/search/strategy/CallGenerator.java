@@ -18,7 +18,7 @@ import java.util.Set;
 
 /**
  * Draws the pages and the other arguments of one call, for the {@link ProgramGenerator}. The draws favour arguments
- * that are likely to do something, but the call may still be one that the specification does not define in this state.
+ * that are likely to do something, but the specification may still leave the call undefined in this state.
  *
  * <p>Addresses ({@code va}) are page numbers within the <em>test range</em>, the addresses that a program may use. The
  * numbers in the draws are tuned odds: {@code dice.oneIn(8)} is true one time in 8, {@code chance(6, 8)} six times in
@@ -48,7 +48,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     private static final int MANY_CHILDREN = 70;
 
     /**
-     * The arguments that {@link #on} does not draw: the range, which is given, and those that other strategies vary.
+     * The arguments that {@link #on} does not draw: the range, which is given, and arguments such as race timing that
+     * other strategies vary.
      */
     private static final Set<Arg> NOT_DRAWN = Set.of(
             Arg.MM,
@@ -73,6 +74,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         int len = drawLength(type);
         Range range = new Range(mm, fitIntoTestRange(drawFirstPage(focus, len), len), len);
         boolean undoesEarlierCall = CallTable.row(type).has(CallRow.Flag.UNDOES);
+        // A call that undoes another, such as munlock, covers a whole VMA more often than other calls do.
         boolean usesWholeVma = !type.access() && type.takes(Arg.LEN) && dice.oneIn(undoesEarlierCall ? 2 : 8);
         return on(type, usesWholeVma ? wholeVma(AddressSpace.on(Call.of(type), range)) : range);
     }
@@ -92,6 +94,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         // Neither device memory nor a file on a disk can have PROT_MTE.
         boolean untaggableBacking =
                 call.has(Arg.DEVICE) || (call.has(Arg.MAP) && memory.setup().has(Arg.FILE));
+        // If the kernel lacks a feature for the call, that may be MTE, so PROT_MTE is dropped then too.
         if (untaggableBacking || kernel.lacks(memory.setup(), call) != null) {
             return call.with(Arg.MTE, false);
         }
@@ -125,7 +128,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return actual.equals(ifContinued);
     }
 
-    /** Draws a live process, mostly that of {@code focus}. */
+    /** Draws a live process, usually the process of {@code focus}. */
     private int drawProcess(Range focus) {
         int mm = dice.oneIn(8) ? dice.below(Memory.PROCESSES) : focus.mm();
         while (!memory.alive(mm)) {
@@ -230,8 +233,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /**
-     * Draws the file offset of an mmap. Mostly that is the offset that the range maps already or, without a file, its
-     * page number.
+     * Draws the file offset of an mmap. Usually a range that maps a file keeps its offset, and any other range gets its
+     * page number as the offset.
      */
     private int drawFileOffset(Vma vma, Range range) {
         if (dice.oneIn(6)) {
@@ -250,7 +253,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /**
-     * Whether an mmap may get {@code MAP_GROWSDOWN}: only an anonymous one, without hugetlb, in an unchecked program.
+     * Whether an mmap may get {@code MAP_GROWSDOWN}: it must be anonymous, not hugetlb, and in an unchecked program.
      */
     private boolean mayGrowDown(Call mmap) {
         return memory.unchecked() && !memory.hugetlb() && !mmap.has(Arg.MAP);
@@ -288,7 +291,10 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return to;
     }
 
-    /** Draws by how many pages an mremap grows its range. One that stays in place always grows. */
+    /**
+     * Draws by how many pages an mremap grows its range. An mremap that does not move always grows, since it would do
+     * nothing otherwise.
+     */
     private int drawGrowth(Call mremap, Range range) {
         boolean inPlace = mremap.get(Arg.TO) == range.va();
         return inPlace || dice.oneIn(5) ? dice.logarithmic(4) : 0;
@@ -331,7 +337,8 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
     }
 
     /**
-     * Draws a folio order up to that of the program's setup. A thp call favours that largest order, and others order 0.
+     * Draws a folio order, at most the order in the program's setup. A thp call favours that largest order. Other calls
+     * favour order 0.
      */
     private int drawFolioOrder(CallType type) {
         int largest = memory.setup().get(Arg.ORDER);
@@ -339,7 +346,7 @@ record CallGenerator(Memory memory, ProgramShape shape, Capabilities kernel, Dic
         return dice.of(0, typical, dice.below(largest + 1));
     }
 
-    /** Draws a swap device, mostly that of the program's setup. */
+    /** Draws a swap device, usually the device in the program's setup. */
     private int drawSwapDevice() {
         if (dice.oneIn(4)) {
             return oneOf(Arg.SWAP, "zram", "brd", "loop", "file");

@@ -39,10 +39,10 @@ final class DifferenceChains extends VisitSource {
     /** Calls whose effect depends on the state of a page, and that {@link Alphabet#builders} lacks. */
     private static final Set<CallType> PAGE_USING_CALLS = Set.of(CallType.READ, CallType.STG, CallType.SWAPOFF);
 
-    /** The moves in one turn. The first turn of a new difference has no such limit. */
+    /** The moves in one turn. The first turn of a new difference has no limit. */
     private static final int CALLS_PER_TURN = 12;
 
-    /** The ratio between the two kinds of job: one start state is tried in a variation for this many moves in turns. */
+    /** Balances the two kinds of job: after this many moves in turns, a variation may try one start state. */
     private static final int CALLS_PER_VARIATION = 4;
 
     private final DifferingStates differingStates;
@@ -81,8 +81,8 @@ final class DifferenceChains extends VisitSource {
     }
 
     /**
-     * Takes the cause of a difference that was varied least, and plans its last move in other start states. One of
-     * those is simpler, and each of the others has one new value.
+     * Takes the cause that has been varied least, and plans its last move in other start states. The first start state
+     * has more default values. Each further start state has one changed value, such as another backing.
      */
     private List<Plan> planVariations() {
         List<Plan> plans = new ArrayList<>();
@@ -142,12 +142,12 @@ final class DifferenceChains extends VisitSource {
         return List.of();
     }
 
-    /** The calls that lead to other page states, and the one that has made the difference. */
+    /** Returns the moves that change or use the state of pages. The last move of {@code state} is included too. */
     private static List<Move> movesChangingPages(Alphabet alphabet, State state) {
         List<Move> moves = new ArrayList<>(alphabet.builders());
         record CallByProcess(CallType type, int mm) {}
 
-        // Each process gets the first move of each type, which is the plain call on the whole folio.
+        // Each process gets the first move of each type, which is the call with default arguments.
         Set<CallByProcess> added = new HashSet<>();
         for (Move move : alphabet.all()) {
             boolean isFirstUse = PAGE_USING_CALLS.contains(move.type())

@@ -51,13 +51,13 @@ public final class FaultInjection implements Source {
     private static final int SWEEP_STEPS = 4 * SearchBudget.STEPS_PER_JOB;
 
     /**
-     * The kinds of injected failure. The first time that the queue returns a transition it gets the first kind, and so
-     * on.
+     * The kinds of injected failure. The queue returns each call once for each kind, and the kinds are used in this
+     * order.
      */
     enum Injection {
         ALLOCATION_OR_IO,
         KILL,
-        /** After an I/O error the specification lets a call fail for good, so this is judged more strictly. */
+        /** Only allocations fail. This is judged more strictly, since only an I/O error excuses a permanent failure. */
         ALLOCATION
     }
 
@@ -82,8 +82,8 @@ public final class FaultInjection implements Source {
     /**
      * Creates the source.
      *
-     * @param seeds the programs of the index that enter a changed function. Only those with an injected failure are
-     *     used
+     * @param seeds programs that are known to enter a changed function. A seed is used only if its last call has an
+     * injected failure. That failure is removed, so that the sweep starts from the beginning.
      */
     public FaultInjection(Corpus corpus, List<State> seeds, Dice dice) {
         this.corpus = corpus;
@@ -114,6 +114,7 @@ public final class FaultInjection implements Source {
             State seed = seeds.poll();
             return seed == null ? null : sweep(seed.before(), seed.last());
         }
+        // earlier() counts how often the queue has returned this call before.
         Injection injection = Injection.values()[next.earlier()];
         return sweep(next.transition(), injection);
     }
@@ -139,7 +140,8 @@ public final class FaultInjection implements Source {
 
     /**
      * The job of one sweep. If the move has {@link Arg#KILL}, the process is killed at a few random moments of the
-     * call. Otherwise the job tries each value of {@link Arg#FAIL_NTH} above the move's own.
+     * call. Otherwise the job counts {@link Arg#FAIL_NTH} up, starting after the value in {@code move}. That value is 0
+     * unless the job continues a capped sweep.
      */
     record Sweep(State from, Move move, long seed, Visit.Checks checks) implements Job {
         @Override
@@ -176,6 +178,7 @@ public final class FaultInjection implements Source {
             AddressSpace space = visit.space();
             Profile profile = worker.profile(space.program(), space.place(move.with(Arg.KILL, 0)));
             Dice dice = new Dice(seed);
+            // The profile is null if the call does not return. There is then no moment to draw.
             for (int i = 0;
                     profile != null && i < KILLS_PER_SWEEP && !worker.hasSpent(SearchBudget.STEPS_PER_JOB);
                     i++) {
@@ -225,7 +228,8 @@ public final class FaultInjection implements Source {
      */
     @Override
     public long possible() {
-        return injected + (calls.waiting() + seeds.size()) * injected / Math.max(1, sweeps);
+        long waitingCalls = calls.waiting() + seeds.size();
+        return injected + waitingCalls * injected / Math.max(1, sweeps);
     }
 
     @Override

@@ -35,7 +35,10 @@ final class FlushRaces implements Source {
     private static final int CPUS = 2;
     private static final int SCHEDULES = 12;
 
-    /** The index of the one schedule in which the two calls swap threads, since the patch may be on either side. */
+    /**
+     * A schedule is one run of a race with one timing. In the schedule with this index, the two calls swap threads,
+     * since the patch may affect either role.
+     */
     private static final int SWAPPED_SCHEDULE = 1;
 
     /** Calls that find PTEs through the reverse map, and defer their flush. */
@@ -65,15 +68,16 @@ final class FlushRaces implements Source {
         if (transition == null) {
             return null;
         }
-        // Few states have a PTE that reclaim can take or that is outside a contpte block, so simple states come first.
+        // The race needs a suitable PTE: reclaim must be able to take it, or it must lie outside a contpte block. Few
+        // states have such a PTE, so simple states are tried before the transition's own state.
         List<String> sizes =
                 REVOKERS.contains(transition.move().type()) ? List.of("small", "mthp") : List.of("contpte");
         List<State> states = new ArrayList<>();
         for (String size : sizes) {
-            State plain = State.parse("folio=" + size);
-            if (planner.corpus().validStartStates().contains(plain.start())
+            State simpleState = State.parse("folio=" + size);
+            if (planner.corpus().validStartStates().contains(simpleState.start())
                     && !planner.dice().oneIn(6)) {
-                states.add(plain);
+                states.add(simpleState);
             }
         }
         states.add(transition.from());
@@ -87,7 +91,7 @@ final class FlushRaces implements Source {
 
     /**
      * The job that runs the schedules of one race. It uses the first of {@code states} in which the call runs the
-     * patch, or else the last.
+     * patch. If there is no such state, it uses the last state.
      */
     record InFlush(List<State> states, Move move, long seed) implements Job {
         @Override
@@ -106,16 +110,17 @@ final class FlushRaces implements Source {
 
         /** Returns false, and runs no schedule, if the race is impossible or misses the patch. */
         private boolean tryRace(Worker worker, State state, AddressSpace space, Move variant) {
-            Call testedCall = RaceRunner.forThread(space.place(variant), 0);
-            Call partnerCall = RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), 1);
+            Call testedCall = RaceRunner.forThread(space.place(variant), /* thread= */ 0);
+            Call partnerCall = RaceRunner.forThread(space.place(partner().with(Arg.MM, testedCall.mm())), /* thread= */ 1);
             Race race = Race.of(space, CPUS, List.of(testedCall, partnerCall));
             if (race == null) {
                 return false;
             }
             Profile profile = worker.profile(race.path(), testedCall);
+            // The last attempt is the original move in the last state. It runs even if it misses the patch.
             boolean lastResort = state.equals(states.get(states.size() - 1))
                     && space.place(variant).equals(space.place(move));
-            if (profile == null || !lastResort && worker.kernels().hasChangedCode() && !profile.runsPatch()) {
+            if (profile == null || (!lastResort && worker.kernels().hasChangedCode() && !profile.runsPatch())) {
                 return false;
             }
             runSchedules(worker, state, race, Race.of(space, CPUS, List.of(partnerCall, testedCall)), profile);
@@ -133,9 +138,10 @@ final class FlushRaces implements Source {
             Dice dice = new Dice(seed);
             RaceRunner runner = new RaceRunner(worker, state, dice);
             for (int i = 0; i < SCHEDULES && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
+                // An interrupt arrives later than its delay, so the latency is subtracted.
                 Race timed = i == SWAPPED_SCHEDULE && swapped != null
                         ? swapped
-                        : race.at(profile.drawBeforePatch(dice) - worker.latency(CPUS), 0);
+                        : race.at(profile.drawBeforePatch(dice) - worker.latency(CPUS), /* resume= */ 0);
                 int nthFlush = dice.of(1, 1, 1, 1, 2, 3, 4);
                 worker.count(Counter.IN_FLUSH, 1);
                 if (!runner.run(timed.inFlush(nthFlush), profile)) {

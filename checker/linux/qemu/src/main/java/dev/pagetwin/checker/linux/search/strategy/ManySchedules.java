@@ -29,6 +29,7 @@ final class ManySchedules implements Source {
     private final RacePlanner planner;
     private final CorpusQueue queue;
     private int jobs;
+    /** An estimate of how many schedules the races so far have, for the report. */
     private long possible;
 
     ManySchedules(RacePlanner planner) {
@@ -44,6 +45,7 @@ final class ManySchedules implements Source {
         }
         Dice dice = planner.dice();
         List<Move> partners = new ArrayList<>(planner.partners(this, transition, transition.from()));
+        // The call also races against itself. Move.IDLE has a special meaning here; see Sample.
         partners.add(transition.move());
         partners.add(dice.oneIn(3) ? transition.move() : Move.IDLE);
         jobs++;
@@ -65,8 +67,8 @@ final class ManySchedules implements Source {
 
     /**
      * The job that runs a few schedules of {@code move} against each partner. The partner {@link Move#IDLE} stands for
-     * the last call that built the state. That call is then the interrupted one, so that {@code move} finds its work
-     * half done.
+     * the last call that built the state. That call is then interrupted, and {@code move} runs while the state is only
+     * half built.
      */
     record Sample(State from, Move move, List<Move> partners, int cpus, long seed) implements Job {
         @Override
@@ -80,7 +82,8 @@ final class ManySchedules implements Source {
             for (Move partner : partners) {
                 for (int i = 0; i < SCHEDULES_PER_PARTNER && !worker.hasSpent(RaceRunner.JOB_STEPS); i++) {
                     Race race = drawRace(space, partner, dice);
-                    // A failure ends the job, since a bug of the base would fail in many schedules.
+                    // A failure ends the job, since a bug that the unpatched kernel has too would fail in many
+                    // schedules.
                     if (race != null && !runner.runRandomSchedule(race)) {
                         return;
                     }
@@ -94,15 +97,15 @@ final class ManySchedules implements Source {
          */
         private @Nullable Race drawRace(AddressSpace space, Move partner, Dice dice) {
             List<Call> path = space.program().calls();
-            Call testedCall = RaceRunner.forThread(space.place(move), 0);
-            Call previousCall = RaceRunner.forThread(path.get(path.size() - 1), 1);
+            Call testedCall = RaceRunner.forThread(space.place(move), /* thread= */ 0);
+            Call previousCall = RaceRunner.forThread(path.get(path.size() - 1), /* thread= */ 1);
             if (partner.equals(Move.IDLE)) {
                 AddressSpace earlier = space.replaying(space.program().setup(), path.subList(0, path.size() - 1));
                 if (earlier != null) {
                     return Race.of(earlier, cpus, List.of(previousCall, testedCall));
                 }
             }
-            Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
+            Call partnerCall = RaceRunner.forThread(space.place(partner), /* thread= */ 1);
             if (dice.oneIn(3)) {
                 return Race.of(space, cpus, List.of(partnerCall, testedCall));
             }

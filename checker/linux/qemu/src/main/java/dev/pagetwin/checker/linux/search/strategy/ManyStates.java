@@ -101,7 +101,8 @@ final class ManyStates implements Source {
         for (int i = 0; i < STATES_PER_JOB; i++) {
             targets.add(takeTurn(Collections.min(usefulGroups, Comparator.comparingDouble(Group::load))));
         }
-        return new Batch(targets, planner.mayUseTwoCpus() ? 2 : 1, dice.seed());
+        int cpus = planner.mayUseTwoCpus() ? 2 : 1;
+        return new Batch(targets, cpus, dice.seed());
     }
 
     /** Sorts the new entries of the corpus that are worth racing into their groups. */
@@ -120,7 +121,8 @@ final class ManyStates implements Source {
     /** Gives a group a turn, in the three steps of the class comment. */
     private Target takeTurn(Group group) {
         group.turns++;
-        // One unusual value of a state can hide the bug of another, so the simpler of two random transitions is taken.
+        // An unusual value in a state can hide a bug that another value would show, so the simpler of two random
+        // transitions is taken.
         Transition first = dice.of(group.transitions);
         Transition second = dice.of(group.transitions);
         Transition transition = first.size() <= second.size() ? first : second;
@@ -130,14 +132,16 @@ final class ManyStates implements Source {
     }
 
     /**
-     * Returns a transition's start state with one other value: the least tried one that keeps the backing and the folio
-     * size. Values with which the call would probably take another path through the patch are mostly skipped.
+     * Returns a transition's start state with one value changed. The new value is the least tried value that is
+     * compatible with the state's backing and folio size. Values with which the call would probably take another path
+     * through the patch are mostly skipped.
      */
     private StartState changeOneDimension(Transition transition) {
         StartState start = transition.from().start();
         CallOnFolio call = CallOnFolio.of(transition);
         List<Value> candidates = dice.shuffled(Dimension.VALUES);
         candidates.removeAll(start.values());
+        // Keep each value with the estimated chance that the call still takes the same path.
         candidates.removeIf(value -> dice.below(100) >= 100 * corpus.chanceToKeepPath(transition, value));
         while (!candidates.isEmpty()) {
             Value value = triedValues.takeLeastTried(candidates, 1).get(0);
@@ -166,7 +170,7 @@ final class ManyStates implements Source {
 
     /**
      * The job that runs one schedule for each partner of each target. Each target has its own limit of steps, so that a
-     * costly state cannot use up those of the others.
+     * costly state cannot use up the steps of the other targets.
      */
     record Batch(List<Target> targets, int cpus, long seed) implements Job {
         @Override
@@ -183,12 +187,12 @@ final class ManyStates implements Source {
         private void raceIn(AddressSpace space, Target target, Worker worker, Dice dice) {
             long limit = worker.steps() + SearchBudget.STEPS_PER_JOB;
             RaceRunner runner = new RaceRunner(worker, target.state, dice);
-            Call testedCall = RaceRunner.forThread(space.place(target.move), 0);
+            Call testedCall = RaceRunner.forThread(space.place(target.move), /* thread= */ 0);
             for (Move partner : target.partners) {
                 if (worker.hasSpent(limit)) {
                     return;
                 }
-                Call partnerCall = RaceRunner.forThread(space.place(partner), 1);
+                Call partnerCall = RaceRunner.forThread(space.place(partner), /* thread= */ 1);
                 boolean partnerGoesFirst = dice.oneIn(3);
                 List<Call> calls =
                         partnerGoesFirst ? List.of(partnerCall, testedCall) : List.of(testedCall, partnerCall);

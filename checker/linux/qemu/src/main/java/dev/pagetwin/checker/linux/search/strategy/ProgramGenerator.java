@@ -52,7 +52,7 @@ final class ProgramGenerator {
 
     /** The specification's state after the calls so far. */
     private Memory memory;
-    /** The pages of the last call, which the next one tends to use. */
+    /** The pages of the last call. The next call tends to use the same pages. */
     private Range focus = new Range(0, 0, 1);
 
     private ProgramGenerator(Call setup, ProgramShape shape, Capabilities kernel, Dice dice) {
@@ -133,11 +133,11 @@ final class ProgramGenerator {
         return type.access() && !vma.permits(writes ? Vma.Flag.WRITE : Vma.Flag.READ);
     }
 
-    /** Adds a call after the calls that its type needs. {@code vma} has its first page. */
+    /** Adds a call after the calls that its type needs. {@code vma} is the VMA at the call's first page. */
     private void addWithPrerequisites(Call call, Vma vma) {
         switch (call.type()) {
             case UFFD_MOVE -> {
-                // UFFDIO_MOVE needs anonymous pages, and a registered destination apart from them.
+                // UFFDIO_MOVE needs anonymous pages, and a registered destination that does not overlap them.
                 if (vma.anonymous() && !call.range().overlaps(call.destination())) {
                     addUserfaultCall(call, call.destination(), dice.oneIn(2) ? "wp" : "missing");
                 }
@@ -147,12 +147,13 @@ final class ProgramGenerator {
             case UFFD_CONTINUE -> addUserfaultCall(call, call.range(), "minor");
             case UFFD_PROTECT, UFFD_SCAN -> addInWpMode(call, vma);
             case NUMA_SCAN -> {
-                // NUMA balancing mostly skips a page on the caller's own node, so the pages move to the other first.
+                // NUMA balancing mostly skips a page on the caller's own node, so the pages are first migrated to the
+                // other node.
                 add(on(CallType.MIGRATE, accessed(focus)).with(Arg.NODE, 1));
                 add(call);
             }
             case FORK -> {
-                // The child's process number must be free.
+                // The child's process number must be free, so any process with that number exits first.
                 add(Call.of(CallType.EXIT).with(Arg.MM, call.get(Arg.CHILD)));
                 add(call);
             }
@@ -210,12 +211,13 @@ final class ProgramGenerator {
     private void addCallToEmpty(Range range, Call userfaultCall, String mode) {
         boolean anonymous = memory.vma(range.mm(), range.va()).anonymous();
         if (userfaultCall.type() == CallType.UFFD_MOVE && (dice.oneIn(2) || !anonymous)) {
-            // The destination becomes a new anonymous VMA, which has PROT_MTE if the source has.
+            // The destination becomes a new anonymous VMA, with PROT_MTE if the source has that flag.
             boolean sourceTagged =
                     memory.vma(userfaultCall.mm(), userfaultCall.va()).has(Vma.Flag.MTE);
             add(on(CallType.MMAP, range).with(Arg.MTE, sourceTagged));
         } else if (!dice.oneIn(4)) {
-            // MADV_REMOVE also drops the page cache, where the pages must stay for a minor fault.
+            // MADV_REMOVE also drops the pages from the page cache. A minor fault needs them there, so that mode uses
+            // MADV_DONTNEED.
             boolean removed = !mode.equals("minor") && add(on(CallType.REMOVE, range));
             if (!removed) {
                 add(on(CallType.DONTNEED, range));
@@ -225,7 +227,8 @@ final class ProgramGenerator {
 
     /**
      * Ends the program, and returns it. Sometimes the last pages used are swapped out. Then each process reads back its
-     * pages, unless the specification does not judge reads, and checks the accounting of mlock or hugetlb.
+     * pages, if the specification judges this program's reads. Last, each process checks the accounting of mlock or
+     * hugetlb, if the program has used them.
      */
     private Program finish() {
         if (memory.unchecked()) {
@@ -308,7 +311,8 @@ final class ProgramGenerator {
             if (!memory.unchecked() && !memory.vma(call.mm(), call.va()).has(Vma.Flag.MTE)) {
                 return false;
             }
-            // The tag is read first, so that a wrong tag is reported as such, and not as a wrong tag check.
+            // The tag is read first, with LDG. A wrong tag is then reported as a wrong tag, and not as a failed tag
+            // check.
             Call ldg = call.as(CallType.LDG);
             if (calls.isEmpty() || !calls.get(calls.size() - 1).equals(ldg)) {
                 calls.add(ldg);

@@ -22,9 +22,9 @@ import java.util.Set;
  * @param mapsFile whether the program maps its file
  * @param mapWeights how often an mmap is anonymous, shared, private or droppable
  * @param guests whether KVM guests access the pages
- * @param taggedInFour how many mappings in four have {@code PROT_MTE}
+ * @param taggedInFour out of four mappings, how many have {@code PROT_MTE}
  * @param fewValues whether the program stores few different values, so that KSM can merge its pages
- * @param wholeFoliosInEight how many ranges in eight have the size of a folio
+ * @param wholeFoliosInEight out of eight ranges, how many have the size of a folio
  */
 record ProgramShape(
         boolean largeRange,
@@ -44,7 +44,9 @@ record ProgramShape(
     /** A program with more pages than this has a {@link #largeRange}. */
     private static final int MAX_SMALL_RANGE = 256;
 
-    /** The weights of file mappings that a program can have; see {@link #drawMapWeights}. */
+    /**
+     * How strongly a program favours file mappings. Anonymous mappings have the weight 12; see {@link #drawMapWeights}.
+     */
     private static final int NO_FILES = 0, FEW_FILES = 2, SOME_FILES = 6, MOSTLY_FILES = 40;
 
     /** The weight of each value of {@link Arg#MAP}. */
@@ -56,7 +58,10 @@ record ProgramShape(
         }
     }
 
-    /** Draws the shape of a program. The features that its first calls use become likely. */
+    /**
+     * Draws the shape of a program. The program continues {@code start}, so the features that {@code start} uses become
+     * likely.
+     */
     static ProgramShape draw(Program start, Dice dice) {
         Call setup = start.setup();
         boolean largeRange = setup.get(Arg.PAGES) > MAX_SMALL_RANGE;
@@ -126,8 +131,8 @@ record ProgramShape(
     }
 
     /**
-     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types become common, except
-     * slow ones, and those of a KVM guest in a program without one.
+     * Draws the weight of each type of call, indexed by its ordinal. The {@code favoured} types get a high weight. Slow
+     * calls never do, and calls by a KVM guest only if the program has a guest.
      */
     int[] drawCallWeights(Call setup, List<CallType> favoured, Capabilities kernel, Dice dice) {
         Set<Condition> conditions = Condition.of(setup, kernel.pmdOrder(), mapsFile, fewValues, wide);

@@ -25,7 +25,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Runs the fixed test programs of each {@link Promise} once. A promise is a guarantee that the kernel's ABI gives to
- * user space. Any code may break one, so all promises are tested, whatever the patch changes.
+ * user space. A change to any code may break a promise, so all promises are tested, whatever the patch changes.
  */
 final class PromisePrograms implements Source {
     private static final int PROMISES_PER_JOB = 7;
@@ -70,13 +70,15 @@ final class PromisePrograms implements Source {
             // SlowPaths runs the programs that need a larger guest.
             boolean needsLargerGuest = program.uses(Arg.RAM);
             boolean lacksBase = promise.needsBase() && base == null;
-            if (kernel.lacks(program) != null || needsLargerGuest || lacksBase || worker.requested()) {
+            boolean lacksFeature = kernel.lacks(program) != null;
+            if (lacksFeature || needsLargerGuest || lacksBase || worker.requested()) {
                 return;
             }
             int earlierFailures = worker.result().failures().size();
             Runner runner = worker.tested().runner();
             Outcome outcome = runner.run(program);
             worker.result().branches().addAll(outcome.trace().branches());
+            // One program may break several promises. Each gets an outcome and a report of its own.
             for (Outcome failing : BrokenPromises.separate(runner, outcome)) {
                 report(worker, failing);
             }
@@ -84,13 +86,9 @@ final class PromisePrograms implements Source {
                 compareTaggedCall(worker, outcome, base.runner());
             }
             // No other source makes the calls that the kernel must refuse, so their error paths get a leak check here.
-            boolean refused =
+            boolean hasCallToRefuse =
                     program.calls().stream().anyMatch(call -> call.type().refusal());
-            if (refused
-                    && !outcome.trace()
-                            .code()
-                            .within(worker.kernels().patch().changed())
-                            .isEmpty()) {
+            if (hasCallToRefuse && ranChangedCode(worker, outcome)) {
                 LeakCheck.test(worker, List.of(program));
             }
             worker.count(CounterGroup.PROMISE, promise.name(), outcome.judged());
@@ -100,9 +98,19 @@ final class PromisePrograms implements Source {
                     worker.result().failures().size() - earlierFailures);
         }
 
-        /** Reports a failure, and counts it for the promise that it names, which need not be the one of its program. */
+        private static boolean ranChangedCode(Worker worker, Outcome outcome) {
+            return !outcome.trace()
+                    .code()
+                    .within(worker.kernels().patch().changed())
+                    .isEmpty();
+        }
+
+        /**
+         * Reports a failure. A failure of the kind BROKEN_PROMISE names a promise in its subject, and is counted for
+         * that promise. A program that was written for one promise can break a different promise.
+         */
         private static void report(Worker worker, Outcome outcome) {
-            worker.report(List.of(), outcome, null);
+            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             Failure failure = outcome.failure();
             if (failure != null && failure.kind() == Failure.Kind.BROKEN_PROMISE) {
                 worker.count(CounterGroup.BROKEN_PROMISE, failure.subject(), 1);

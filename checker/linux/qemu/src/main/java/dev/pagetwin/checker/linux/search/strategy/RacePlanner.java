@@ -46,7 +46,10 @@ import java.util.Set;
  * and a <em>context</em> is the set of instructions that ran in the changed functions.
  */
 final class RacePlanner {
-    /** A leak shows only if its schedule hits the window in each repetition, so several schedules are checked. */
+    /**
+     * A leak check repeats a schedule, and sees the leak only if the race hits its window each time, so several
+     * schedules are checked.
+     */
     private static final int LEAK_CHECKS_FOR_NEW_CODE = 4;
 
     /** The first jobs run on one CPU, so that a bug that is easy to find shows before a second guest has to boot. */
@@ -60,7 +63,7 @@ final class RacePlanner {
     private enum Role {
         /** The call contends for a page or a page table. */
         CONTENDS_FOR_PAGES,
-        /** The mmap lock of the tested call does not keep it out. */
+        /** The call removes pages, even while the tested call holds the mmap lock. */
         REMOVES_PAGES_WITHOUT_MMAP_LOCK,
         /** The call has run changed code itself. */
         RUNS_PATCH,
@@ -73,8 +76,8 @@ final class RacePlanner {
     private record Choice(Source source, Role role, int path) {}
 
     /**
-     * A {@link Reach#context} on the guest with one CPU or with two. The guests have different leak counters, since the
-     * second counts no kmalloc objects, so a context gets a leak check on each.
+     * A {@link Reach#context} on the guest with one CPU or with two. The guest with two CPUs counts no kmalloc objects,
+     * so the guests can see different leaks. A context therefore gets a leak check on each guest.
      */
     private record ContextOnGuest(int context, int cpus) {}
 
@@ -132,8 +135,8 @@ final class RacePlanner {
     }
 
     /**
-     * Chooses calls to race against a transition's call in a state: for each role, the type that the source has tried
-     * least.
+     * Chooses calls to race against a transition's call in a state: one partner for each {@link Role}. The partner has
+     * the type of call that this source has tried least in that role.
      */
     List<Move> partners(Source source, Transition transition, State state) {
         List<Move> candidates = movesOnSamePages(transition.move(), state);
@@ -156,8 +159,8 @@ final class RacePlanner {
      * left out.
      */
     private List<Move> movesOnSamePages(Move tested, State state) {
-        // A partner acts on the tested part of the folio, or on its head page if the tested move has no smaller part.
-        // A partner that is no memory access may also act on the whole folio.
+        // A partner acts on the same part of the folio. If the tested move covers the whole folio, that is the head
+        // page. A partner that is no memory access may also act on the whole folio.
         Part samePart = tested.part() == Part.WHOLE || tested.part() == Part.GIVEN ? Part.HEAD : tested.part();
         List<Move> moves = new ArrayList<>();
         for (Move move :
@@ -237,7 +240,7 @@ final class RacePlanner {
         boolean newContext =
                 knownContexts.add(new ContextOnGuest(context, schedule.race().cpus()));
         int checksLeft = newCode ? LEAK_CHECKS_FOR_NEW_CODE : leakChecksLeftByContext.getOrDefault(context, 0);
-        Job check = new LeakCheck(List.of(schedule.race().program()), List.of());
+        Job check = new LeakCheck(List.of(schedule.race().program()), /* transitions= */ List.of());
         if (checksLeft > 0) {
             leakChecksLeftByContext.put(context, checksLeft - 1);
             leakChecks.addFirst(check);

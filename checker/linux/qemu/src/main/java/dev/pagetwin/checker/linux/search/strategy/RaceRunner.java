@@ -33,8 +33,8 @@ record RaceRunner(Worker worker, State state, Dice dice) {
 
     /**
      * Adapts a call to thread 0 or 1 of a race. The specification can order only accesses that are a single
-     * instruction. So an access is cut to one granule, the 16 bytes that share a tag, and each thread gets another
-     * granule.
+     * instruction. So an access is cut to one granule, the 16 bytes that share a tag, and the two threads get different
+     * granules.
      */
     static Call forThread(Call call, int thread) {
         if (call.type() == CallType.RECLAIM) {
@@ -54,9 +54,11 @@ record RaceRunner(Worker worker, State state, Dice dice) {
      * interrupted too. Returns whether the race has passed.
      */
     boolean runRandomSchedule(Race race) {
+        // An interrupt arrives this many instructions later than requested, so it is subtracted from each moment.
         int latency = worker.latency(race.cpus());
         Profile first = worker.profile(race.path(), race.calls().get(0));
         int delay = first == null ? 0 : first.draw(dice) - latency;
+        // The moment at which the second call is interrupted; 0 means that it is not.
         int resume = 0;
         if (race.cpus() == 1 && dice.oneIn(3)) {
             Profile second = worker.profile(race.path(), race.calls().get(1));
@@ -70,11 +72,11 @@ record RaceRunner(Worker worker, State state, Dice dice) {
     /**
      * Runs one schedule, and returns whether it has passed.
      *
-     * @param interrupted the profile of the first call, or null if that does not return when it runs alone
+     * @param interrupted the timing of the first call when it runs alone, or null if the call does not return then
      */
     boolean run(Race race, @Nullable Profile interrupted) {
         Outcome outcome = worker.tested().run(race.path(), race.program());
-        worker.report(List.of(), outcome, null);
+        worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
         worker.count(Counter.SCHEDULES, 1);
         worker.count(CounterGroup.RACING, race.calls().get(1).type().text(), 1);
         if (race.cpus() > 1) {
@@ -82,6 +84,7 @@ record RaceRunner(Worker worker, State state, Dice dice) {
         }
         Trace.Completion first = outcome.trace().completion(race.first());
         Trace.Completion second = outcome.trace().completion(race.first() + 1);
+        // "Paused" means that the program has run to its end.
         if (outcome.paused() && first != null && second != null && interrupted != null) {
             countOverlap(race, first, second);
             addSchedule(race, outcome, interrupted);

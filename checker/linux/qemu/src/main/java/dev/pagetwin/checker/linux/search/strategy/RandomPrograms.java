@@ -95,20 +95,21 @@ public final class RandomPrograms implements Source {
         while (from.size() < PROGRAMS_PER_JOB) {
             from.add(new State(dice.of(starts)));
         }
-        // All programs get the same swap device: the first use of each looks like a leak, which is costly to refute.
+        // All programs get the same swap device. The first use of a device looks like a leak, and ruling that out is
+        // costly.
         List<Dimension.Value> device = List.of(from.get(0).start().get("swap"));
         from.replaceAll(state -> withValuesIfValid(state, device));
         // Programs with zswap come last: once it has been on, the kernel reads no large folio from swap.
         from.sort(Comparator.comparing(state -> state.start().is("zswap=on")));
         batches++;
-        // A batch counts as two jobs, so every other one gets two CPUs.
+        // SearchBudget.cpus() picks the CPUs by a job's number. Doubling the number gives every other batch two CPUs.
         int cpus = corpus.indexing()
                 ? 1
                 : SearchBudget.cpus(2 * batches, corpus.kernels().features());
         return new Batch(from, List.copyOf(favoured), cpus, dice.seed());
     }
 
-    /** Returns a state whose start state has these values, or an unchanged one if no valid start state has them. */
+    /** Returns a state whose start state has these values, or the same state if no valid start state has them. */
     private State withValuesIfValid(State state, List<Dimension.Value> values) {
         StartState varied = corpus.validStartStates().vary(state.start(), values);
         return new State(Objects.requireNonNullElse(varied, state.start()), state.moves());
@@ -116,7 +117,8 @@ public final class RandomPrograms implements Source {
 
     /**
      * Returns the job that repeats the last call of a state as a transition. Usually few of the earlier calls matter,
-     * so it is tried after only the last one, then after the last few, and then after all.
+     * so the call is tried three times: after only the previous call, after the last few calls, and after all earlier
+     * calls.
      */
     private static Job asTransition(State afterCall) {
         List<Move> earlier = afterCall.before().moves();
@@ -197,19 +199,20 @@ public final class RandomPrograms implements Source {
             Program program = new Program(setup, outcome.program().calls());
             if (base != null && Regression.possible(outcome, /* first= */ 1)) {
                 Outcome theirs = base.runner().run(program);
-                // The first outcome came after other programs, so a regression must repeat without them.
+                // The given outcome comes from a batch, where other programs ran first. If it shows a regression, the
+                // program runs again alone to confirm it.
                 Outcome ours = Regression.between(theirs, outcome) == null
                         ? outcome
                         : worker.tested().runner().run(program);
-                worker.report(List.of(), ours, null);
+                worker.report(/* earlier= */ List.of(), ours, /* theirs= */ null);
                 worker.compare(ours, theirs);
             }
         }
     }
 
     /**
-     * Queues the calls that have run new code, or were the first of their type to run the patch. Those with the most
-     * new code come first.
+     * Queues the calls that have run new code, or were the first of their type to run the patch. The calls with the
+     * most new code come first.
      */
     @Override
     public void learn(Job job, JobResult result) {

@@ -48,7 +48,8 @@ final class RoundRobin implements Source {
     }
 
     /**
-     * Adds a source that also gets each turn for which another has no job. Without a fallback such a turn is skipped.
+     * Adds a source, and makes it the fallback. If another source has no job when its turn comes, the fallback gets
+     * that turn. Without a fallback, the turn is skipped.
      */
     RoundRobin addFallback(int weight, Source source) {
         fallback = source;

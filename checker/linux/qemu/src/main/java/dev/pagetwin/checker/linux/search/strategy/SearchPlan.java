@@ -24,7 +24,7 @@ import java.util.Set;
  * @param starts start states that together have every valid pair of values
  * @param seeds transitions that are known to enter a changed function, each as the state after its call
  * @param counterexamples the files to replay
- * @param dice the random generator, from which each source gets one of its own
+ * @param dice the random generator, from which each source splits off a generator of its own
  */
 public record SearchPlan(
         Corpus corpus, List<StartState> starts, List<State> seeds, List<KernelInput> counterexamples, Dice dice) {
@@ -33,9 +33,13 @@ public record SearchPlan(
             Set.of(Strategy.RACES, Strategy.FAULT_INJECTION, Strategy.SLOW_PATHS);
 
     /**
-     * Returns the sources of {@code check}. Two large shares are idle most of the time: the slow paths, and the chains,
-     * which get most of the steps once the two kernels differ. The two shares of paging checks run on top of the
-     * budget. The other weights add up to 100.
+     * Returns the sources of {@code check}. The weights of the ordinary shares add up to 100. The others are special:
+     *
+     * <ul>
+     *   <li>The chains have jobs only once the two kernels differ. They then get most of the steps.
+     *   <li>The slow paths have no job most of the time.
+     *   <li>The two shares of paging checks run on top of the budget.
+     * </ul>
      *
      * @param chosen the strategies to run
      * @param redundant the names of the counterexamples to leave out
@@ -59,7 +63,8 @@ public record SearchPlan(
         Source seedsOnly = new RoundRobin()
                 .add(1, new SeedTransitions(visits, seeds))
                 .addFallback(0, DistantStates.untilPatchRuns(visits, starts));
-        // The promises come first, so that no slow counterexample can use up their budget.
+        // The tests of the ABI's promises to user space come first, so that no slow counterexample can use up their
+        // budget.
         Source replay = new RoundRobin()
                 .add(1, new PromisePrograms(Promise.ALL))
                 .addFallback(0, new SavedPrograms(counterexamples, redundant, dice.split()));
@@ -89,8 +94,8 @@ public record SearchPlan(
     }
 
     /**
-     * Returns a share that makes the given transitions. With the shares of a check, it gets half of the steps until all
-     * have run.
+     * Returns a share that makes the given transitions. Its weight equals the sum of the ordinary shares of a check, so
+     * it gets half of the steps until all its transitions have run.
      */
     public Share forGiven(List<State> transitions) {
         return new Share(
@@ -98,8 +103,8 @@ public record SearchPlan(
     }
 
     /**
-     * Returns a share that replays the counterexamples about a changed function. With the shares of a check, it gets
-     * half of the steps until all have run.
+     * Returns a share that replays the counterexamples about a changed function. As in {@link #forGiven}, it gets half
+     * of the steps until all of them have run.
      */
     public Share forRelated(List<KernelInput> related) {
         return new Share(Strategy.REPLAY, 100, new SavedPrograms(related, Set.of(), dice.split()));
@@ -139,7 +144,10 @@ public record SearchPlan(
                 .add(2, new ErrorPathLeakChecks(corpus));
     }
 
-    /** Whether a strategy runs in a check: it is chosen, or it finds the transitions for one that is. */
+    /**
+     * Whether a strategy runs in a check: either it is chosen, or it is the directed search, whose transitions a chosen
+     * strategy needs.
+     */
     public static boolean runs(Strategy strategy, Set<Strategy> chosen) {
         return chosen.contains(strategy)
                 || (strategy == Strategy.DIRECTED && !Collections.disjoint(chosen, NEED_TRANSITIONS));

@@ -51,9 +51,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ul>
  *
  * <p>Each of the two is a <em>slow path</em>. A path is tested if it is <em>relevant</em>: the user has asked for it,
- * there is no patch, or the patch changes one of its source files. Any other path gets one trial job, and only if the
- * search has used its usual budget and a changed function has still not run. If the trial runs changed code that
- * nothing else has run, the path becomes relevant.
+ * there is no patch, or the patch changes one of its source files. A path that is not relevant may get one trial job.
+ * That happens if a changed function has still not run when the search has used its usual budget. If the trial runs
+ * changed code that nothing else has run, the path becomes relevant.
  */
 public final class SlowPaths implements Source {
     /** The most programs with gigantic pages in one job. */
@@ -143,13 +143,14 @@ public final class SlowPaths implements Source {
      * <ol>
      *   <li>The fixed programs of the {@link Promise}s that need the larger guest. They have many kinds of page.
      *   <li>One program for each start state with tags.
-     *   <li>After each of the first three of those, a leak check: of a hibernation with a failing allocation, of a
-     *       normal one, and of one whose image does not fit into swap.
+     *   <li>Three leak checks, one after each of the first three start states. They check a hibernation with a failing
+     * allocation, a normal hibernation, and a hibernation whose image does not fit into swap.
      * </ol>
      */
     private void planHibernations() {
         for (Promise promise : Promise.ALL) {
             for (Program program : promise.programs()) {
+                // lacks() returns a feature that the kernel is missing, or null if it can run the program.
                 if (program.uses(Arg.RAM) && kernel.lacks(program) == null) {
                     hibernations.add(new Run(Path.HIBERNATION, List.of(program), /* checksLeaks= */ false));
                 }
@@ -296,8 +297,8 @@ public final class SlowPaths implements Source {
         }
 
         /**
-         * Compares an outcome with that of the unpatched kernel, and counts it. The report lists hibernation among the
-         * {@link Promise}s, so each resume is counted there.
+         * Checks a run for a regression against the unpatched kernel, and counts it. The report lists hibernation as a
+         * {@link Promise}, a guarantee to user space, so each resume counts as a test of that promise.
          */
         private void compareAndCount(Worker worker, Outcome ours) {
             worker.compare(ours);
@@ -327,7 +328,7 @@ public final class SlowPaths implements Source {
 
         private static Outcome runWithoutLeakCheck(Worker worker, Program program) {
             Outcome outcome = worker.runWhole(program);
-            worker.report(List.of(), outcome, null);
+            worker.report(/* earlier= */ List.of(), outcome, /* theirs= */ null);
             return outcome;
         }
     }
@@ -342,9 +343,9 @@ public final class SlowPaths implements Source {
             relevant.add(run.path);
         }
         running.remove(run.path);
-        boolean wasPlainHibernation = run.path == Path.HIBERNATION && !run.checksLeaks;
+        boolean hibernatedWithoutLeakCheck = run.path == Path.HIBERNATION && !run.checksLeaks;
         long resumesSoFar = corpus.total().statistics().get(CounterGroup.PROMISE, Feature.HIBERNATION.text());
-        if (wasPlainHibernation && result.failures().isEmpty() && resumesSoFar == 0) {
+        if (hibernatedWithoutLeakCheck && result.failures().isEmpty() && resumesSoFar == 0) {
             // The kernel neither failed nor resumed, so further hibernations would be wasted.
             kernelResumes = false;
             relevant.remove(run.path);

@@ -158,7 +158,10 @@ final class VisitPlanner {
         return plans;
     }
 
-    /** Returns the first value that gives the call a backing and folio size that it has not had, or null. */
+    /**
+     * Returns the first value that leads to a new combination of call type, backing and folio size, and records that
+     * combination. Returns null if no value does.
+     */
     private @Nullable Value takeUntriedFolio(Transition transition, List<Value> values) {
         for (Value value : values) {
             StartState varied = transition.from().start().with(List.of(value));
@@ -170,8 +173,8 @@ final class VisitPlanner {
     }
 
     /**
-     * Returns a transition's state with more default values, and without about a third of its earlier moves. What the
-     * path does not need costs time, and may mask a bug.
+     * Returns a transition's state with more default values, and without about a third of its earlier moves. Values and
+     * moves that are not needed to reach the patch cost time, and may mask a bug.
      */
     private State simplerState(Transition transition) {
         State plainer = stateTowards(transition, StartState.DEFAULT);
@@ -181,7 +184,7 @@ final class VisitPlanner {
     }
 
     /**
-     * Returns a transition's state with many values of {@code target}. Each value is adopted with the estimated chance
+     * Returns a transition's state, changed to resemble {@code target}. Each value is adopted with the estimated chance
      * that the call keeps its path, and only if the state stays valid. The other dimensions keep their values.
      */
     State stateTowards(Transition transition, StartState target) {
@@ -191,7 +194,7 @@ final class VisitPlanner {
         // Keep the state's own value in each dimension for which none is adopted.
         List<Value> keptValues = new ArrayList<>(start.values());
         keptValues.removeIf(value -> adoptedValues.contains(target.values().get(value.dimension())));
-        // Adopt the values one by one, and leave out each that no valid state has together with those kept so far.
+        // Adopt the values one by one, and skip a value if it conflicts with the values kept so far.
         for (Value value : adoptedValues) {
             keptValues.add(value);
             StartState varied = corpus.validStartStates().vary(start, keptValues);
@@ -204,7 +207,7 @@ final class VisitPlanner {
         return new State(start, transition.from().moves());
     }
 
-    /** Returns true with a given probability, to the nearest percent above. */
+    /** Returns true with the given probability, rounded up to a whole percent. */
     private boolean happens(double probability) {
         return dice.below(100) < 100 * probability;
     }
@@ -213,7 +216,8 @@ final class VisitPlanner {
      * Chooses up to {@code count} moves that have run changed code in other states, or have entered a changed function.
      */
     List<Move> movesReachingPatch(State state, int count) {
-        // Once some call runs the patch, moves that only enter a changed function are offered at most one time in four.
+        // A HIT move has run changed code. A NEAR move has only entered a changed function. Once some call is a HIT,
+        // NEAR moves are offered at most one time in four.
         boolean hitsOnly = corpus.maxUsefulDistance() == Distance.HIT || (corpus.plainCallRanPatch() && !dice.oneIn(4));
         Distance limit = hitsOnly ? Distance.HIT : Distance.NEAR;
         return leastTriedMoves(state, move -> corpus.distance(move).compareTo(limit) <= 0, count);
@@ -244,8 +248,8 @@ final class VisitPlanner {
     }
 
     /**
-     * Rates how new a move is in a start state. Each value adds 1 if the move was never planned with it, 1/2 if once,
-     * and so on.
+     * Rates how new a move is in a start state. Each value of the state adds 1/(n+1), where n is how often the move has
+     * been planned with that value.
      */
     private double noveltyOf(Move move, StartState start) {
         int[] tries = triesOf(move);

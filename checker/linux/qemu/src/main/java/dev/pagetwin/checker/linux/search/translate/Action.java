@@ -33,13 +33,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 record Action(int number, List<Op> ops, Machine before, Machine after) {
     /**
      * Groups steps into actions. A step begins a new action if nothing is in progress before it. A step that only
-     * observes, in the middle of an action, becomes an action of its own after that one.
+     * observes may occur in the middle of an action. It becomes a separate action, which is placed after the action
+     * that it interrupted.
      *
      * @throws Untranslatable if user space cannot cause a step, or two actions interleave
      */
     static List<Action> group(Bounds bounds, List<Op> ops, KnownOperations known) throws Untranslatable {
         List<Action> actions = new ArrayList<>();
         Machine machine = Machine.boot(bounds);
+        // The position in actions of the action that is in progress.
         int unfinishedIndex = 0;
         for (int i = 0; i < ops.size(); i++) {
             Op op = ops.get(i);
@@ -84,6 +86,7 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         return "step " + number + " (" + Ops.kindOf(first()).name() + ")";
     }
 
+    /** Returns the exception that says why no program can cause this action. */
     Untranslatable impossible(String reason) {
         return new Untranslatable(text() + " cannot be caused: " + reason);
     }
@@ -127,7 +130,8 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
         if (first() instanceof Raced) {
             throw impossible("it needs an access of another CPU inside a PTE accessor");
         }
-        // KSM can be offered pages that it must not merge.
+        // A rejected step cannot be caused. A rejected KSM merge is the exception, since a program can offer KSM pages
+        // that it must not merge.
         if (result instanceof Result.Rejected rejected && !(first() instanceof Ksm.Merge)) {
             throw impossible(
                     "the specification rejects it (" + rejected.reason().text() + ")");
@@ -155,6 +159,6 @@ record Action(int number, List<Op> ops, Machine before, Machine after) {
                 && !machine.mms().any(mm -> mm.call() != null)
                 && !machine.folios()
                         .any(folio -> folio.writeback()
-                                || folio.lock() != FolioLock.NONE && folio.lock() != FolioLock.OFFLINE);
+                                || (folio.lock() != FolioLock.NONE && folio.lock() != FolioLock.OFFLINE));
     }
 }

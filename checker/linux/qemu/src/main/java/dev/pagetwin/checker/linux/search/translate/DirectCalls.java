@@ -34,12 +34,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * those calls to a {@link Script}. {@link Triggers} handles the other steps.
  *
  * <p>The <em>model</em> is the specification's small machine. Each of its pages stands for {@link Script#scale} real
- * pages, and each of its granules, the units that have one tag, for an equal share of a real page.
+ * pages. A granule is the unit that has one tag. Each granule of the model stands for an equal share of a real page.
  *
  * @param bounds the sizes of the model
  */
 record DirectCalls(Script script, Bounds bounds) {
-    /** Adds the calls for a step; false if it is not of this kind. */
+    /** Adds the calls for a step. Returns false, and adds nothing, if the step has no direct call. */
     boolean add(Op op) throws Untranslatable {
         if (op instanceof Mremap remap) {
             addMremap(remap);
@@ -72,9 +72,11 @@ record DirectCalls(Script script, Bounds bounds) {
         for (Arg pages : List.of(Arg.VA, Arg.LEN, Arg.OFF)) {
             call = call.with(pages, call.get(pages) * script.scale);
         }
+        // A store of the model writes its whole page. Other accesses use a single granule.
         return op instanceof Store ? onGranules(call, 0, bounds.granules()) : onGranule(call, call.get(Arg.GRANULE));
     }
 
+    /** Returns the memory access for a step that stores tags or touches a page, or null for other steps. */
     private @Nullable Call forAccess(Op op) {
         int granuleCount = bounds.granules();
         if (op instanceof TagRange step) {

@@ -29,7 +29,7 @@ final class Script {
     /** What the page tables must show if the kernel has really taken the steps that the program provokes. */
     final List<StepEffect> evidence = new ArrayList<>();
 
-    /** Where the program differs from the counterexample. */
+    /** Notes for the report on how the program differs from the counterexample. */
     final Set<String> caveats = new TreeSet<>();
 
     private final List<Call> calls = new ArrayList<>();
@@ -44,7 +44,7 @@ final class Script {
         return new Program(memory.setup(), calls);
     }
 
-    /** The real folio order for one of the model. */
+    /** Converts a folio order of the model to the real order. */
     int order(int order) {
         return order + Integer.numberOfTrailingZeros(scale);
     }
@@ -74,6 +74,7 @@ final class Script {
      * @throws Untranslatable if the specification does not define the call at this point
      */
     void add(Call call) throws Untranslatable {
+        // The specification computes the next state, or null if it does not define the call.
         Memory after = new Step(List.of(call)).predict(memory);
         if (after == null) {
             throw new Untranslatable("it needs a call that the specification does not define: " + call);
@@ -82,7 +83,10 @@ final class Script {
         memory = after;
     }
 
-    /** Records that the first page of the last call must then show an effect of an action. */
+    /**
+     * Records evidence to check at run time: after the call that was added last, the page tables must show the effect
+     * {@code kind} at that call's first page.
+     */
     void expect(Action action, StepEffect.Kind kind) {
         evidence.add(new StepEffect(
                 action.text(), kind, calls.size(), calls.get(calls.size() - 1).va()));
@@ -122,8 +126,8 @@ final class Script {
     /** Appends a call for each mapped range, in any process, whose VMAs pass a test. */
     private void addOnMappedRanges(Call call, Predicate<Vma> test) throws Untranslatable {
         for (int mm : processes()) {
-            for (Range range :
-                    ranges(mm, memory.pages(), va -> memory.vma(mm, va).mapped() && test.test(memory.vma(mm, va)))) {
+            Predicate<Integer> isSelected = va -> memory.vma(mm, va).mapped() && test.test(memory.vma(mm, va));
+            for (Range range : ranges(mm, memory.pages(), isSelected)) {
                 add(call.with(Arg.MM, mm).with(Arg.VA, range.va()).with(Arg.LEN, range.len()));
             }
         }

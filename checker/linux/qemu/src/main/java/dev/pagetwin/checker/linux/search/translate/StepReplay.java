@@ -62,9 +62,10 @@ public final class StepReplay {
         } catch (Untranslatable e) {
             return skip(e.getMessage());
         }
+        // The names of the properties that the counterexample breaks.
         List<String> broken = cex.divergence().broken();
-        boolean leaks = broken.stream().anyMatch(LEAKS::contains);
-        Outcome outcome = run(runner, kernel, script.program(), leaks);
+        boolean checksLeaks = broken.stream().anyMatch(LEAKS::contains);
+        Outcome outcome = run(runner, kernel, script.program(), checksLeaks);
         Failure failure = outcome.failure();
         if (failure != null) {
             return new Result(ReplayEnd.DIVERGED, failure.text(), new Finding(outcome.program(), failure));
@@ -75,6 +76,7 @@ public final class StepReplay {
         }
         Trace trace = outcome.trace();
         for (StepEffect evidence : script.evidence) {
+            // Compare the page tables before and after the call.
             if (!evidence.shownBy(trace.pageTables(evidence.call() - 1), trace.pageTables(evidence.call()))) {
                 return skip(evidence.absence());
             }
@@ -83,13 +85,13 @@ public final class StepReplay {
             return skip("it needs CONFIG_SLUB_DEBUG to count saved tags");
         }
         List<String> tested = new ArrayList<>(script.caveats);
-        tested.add(0, outcome.judged() + " calls as specified" + (leaks ? ", no leak" : ""));
-        return new Result(ReplayEnd.COMPLETED, String.join("; ", tested), null);
+        tested.add(0, outcome.judged() + " calls as specified" + (checksLeaks ? ", no leak" : ""));
+        return new Result(ReplayEnd.COMPLETED, String.join("; ", tested), /* finding= */ null);
     }
 
     /** Runs a program and, if it passes and has only small pages, runs it again on a nearly full swap device. */
-    private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean leaks) {
-        Outcome outcome = leaks ? runner.check(program) : runner.run(program);
+    private static Outcome run(Runner runner, Capabilities kernel, Program program, boolean checksLeaks) {
+        Outcome outcome = checksLeaks ? runner.check(program) : runner.run(program);
         Call setup = program.setup();
         if (outcome.failure() == null && kernel.has(Feature.LOOP) && !setup.has(Arg.ORDER) && !setup.has(Arg.HUGETLB)) {
             Outcome crowded = runner.run(crowded(program));
@@ -101,8 +103,8 @@ public final class StepReplay {
     }
 
     /**
-     * Returns a program that first fills half of a small swap device. Only then do the swap cache and the swap slot
-     * cache free slots without delay.
+     * Returns the given program, preceded by calls that fill half of a tiny swap device. The kernel frees swap slots
+     * promptly only when the device is that full. Otherwise the swap cache and the slot cache hold on to them.
      */
     private static Program crowded(Program program) {
         int pages = program.setup().get(Arg.PAGES);
@@ -115,6 +117,6 @@ public final class StepReplay {
     }
 
     private static Result skip(String reason) {
-        return new Result(ReplayEnd.NOT_APPLICABLE, reason, null);
+        return new Result(ReplayEnd.NOT_APPLICABLE, reason, /* finding= */ null);
     }
 }

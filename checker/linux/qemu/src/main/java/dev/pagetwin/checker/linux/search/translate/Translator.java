@@ -35,8 +35,8 @@ public final class Translator {
     private static final int MIN_ORDER = 2;
 
     /**
-     * The least size of the program's address range. A reclaim asks for at most that many pages, and must take more
-     * than those of the executor itself.
+     * The least size of the program's address range. A reclaim call asks for as many pages as the range has. It may
+     * take pages of the executor (the program that makes the calls) first, so the request must be larger than that.
      */
     private static final int MIN_PAGES = 64;
 
@@ -101,9 +101,15 @@ public final class Translator {
     }
 
     /**
-     * Returns the binary logarithm of the scale. It makes the model's PMD mappings real ones if the steps use any; else
-     * its contpte blocks; else it makes its smallest large folio the smallest real one. Without mTHP, all large folios
-     * need PMD size.
+     * Returns the binary logarithm of the scale. The first rule that applies decides:
+     *
+     * <ol>
+     *   <li>If the steps use only small pages, the scale is 1.
+     *   <li>If they use a PMD mapping, a PMD of the model becomes a real PMD.
+     *   <li>If the model has contpte blocks, a block of the model becomes a real block.
+     *   <li>If the kernel has mTHP, the smallest large folio of the steps becomes the smallest real large folio.
+     *   <li>Otherwise large folios need PMD size, so the scale is as for PMD mappings.
+     * </ol>
      */
     private static int scaleOrder(Bounds bounds, List<Op> ops, Capabilities kernel) throws Untranslatable {
         int smallestOrder = ops.stream()
@@ -133,6 +139,7 @@ public final class Translator {
         return op instanceof Split split ? split.into() : 0;
     }
 
+    /** Throws if the kernel lacks a feature. Null means that no feature is needed. */
     private static void require(@Nullable Feature feature, Capabilities kernel) throws Untranslatable {
         if (feature != null && !kernel.has(feature)) {
             throw new Untranslatable(

@@ -55,7 +55,8 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     void add() throws Untranslatable {
         Op op = action.first();
         if (op instanceof FreeSwap || op instanceof FlushSlot || op instanceof Ksm.Protect) {
-            // No call forces these steps. The report says that the program only hopes for them.
+            // No call forces these steps. The kernel may take them by itself, and the report says that they are not
+            // guaranteed.
             script.caveats.add(Ops.kindOf(op).name() + " left to the kernel");
         } else if (!addFolioTrigger(op) && !addSwapTrigger(op)) {
             throw action.impossible(NO_CALL);
@@ -121,9 +122,10 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         }
         int realOrder = script.order(order);
         script.add(script.global(CallType.THP).with(Arg.ORDER, realOrder));
-        Va alignedStart = Va.of(va.index() >> order << order);
+        int folioPages = 1 << order;
+        Va alignedStart = Va.of(va.index() - va.index() % folioPages);
         // The data is not zero, since a split would replace pages of zeros with the zero page.
-        script.add(script.on(CallType.STORE, mm, alignedStart, 1 << order).with(Arg.DATA, Arg.DATA.max()));
+        script.add(script.on(CallType.STORE, mm, alignedStart, folioPages).with(Arg.DATA, Arg.DATA.max()));
         if (realOrder == kernel.pmdOrder()) {
             script.expect(action, StepEffect.Kind.PMD);
         }
@@ -138,8 +140,9 @@ record Triggers(Script script, Capabilities kernel, Action action) {
     private void addMigrationOrSplit(Range folio) throws Untranslatable {
         Split split = action.find(Split.class);
         if (split == null) {
-            // A migration goes to node 0 first, since an earlier step may have left the folio on node 1. A soft
-            // offline only inspects the pages first. Either call records the frames that must then change.
+            // Two calls are made, and the page frames must change between them. For a migration, the first call moves
+            // the folio to node 0, since an earlier step may have left it on node 1. The second moves it to node 1. For
+            // a soft offline, the first call only inspects the pages.
             boolean offline = action.find(SoftOffline.class) != null;
             script.add(script.on(offline ? CallType.INSPECT : CallType.MIGRATE, folio));
             script.add(script.on(offline ? CallType.SOFT_OFFLINE : CallType.MIGRATE, folio)
@@ -151,8 +154,9 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         } else if (split.uneven()) {
             throw action.impossible("the executor has no non-uniform split");
         } else {
-            script.add(script.on(CallType.SPLIT, folio)
-                    .with(Arg.ORDER, split.into() == 0 ? 0 : script.order(split.into())));
+            // A split into order 0 means small pages, so that order is not scaled.
+            int realOrder = split.into() == 0 ? 0 : script.order(split.into());
+            script.add(script.on(CallType.SPLIT, folio).with(Arg.ORDER, realOrder));
         }
     }
 
@@ -175,7 +179,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
             }
         }
         if (action.finished()) {
-            // Real reclaim may have taken more pages than the model's, so those are faulted in again.
+            // The real reclaim may have taken pages that stay mapped in the model, so these pages are faulted in again.
             for (Range range : rangesWhere(this::staysMapped)) {
                 script.add(script.on(CallType.POPULATE_READ, range));
             }
@@ -221,6 +225,7 @@ record Triggers(Script script, Capabilities kernel, Action action) {
         if (page == null) {
             return at;
         }
+        // The ranges of a process are in ascending order, so the first that ends after the address contains it.
         return mappingsOf(page).stream()
                 .filter(range -> range.mm() == at.mm() && range.va() + range.len() > at.va())
                 .findFirst()

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Decides which lines count for coverage in a changed file that is neither C nor assembly, and gives each its
- * {@link Probe}: the instructions that show that it ran.
+ * Decides which lines count for coverage in a changed file that is neither C nor assembly, and finds a {@link Probe}
+ * for each such line. A probe is a set of instructions: the line has run if one of them has. A {@link Site} is a line
+ * with its probe.
  *
  * <ul>
  *   <li>A Makefile's line counts as run if any code ran in the objects that it concerns.
@@ -57,6 +58,7 @@ final class BuildFileHunks {
         }
         if (RUST_OR_DEVICE_TREE.matcher(change.path()).matches()
                 && !change.after().isEmpty()) {
+            // These languages are not built. The whole hunk gets a single site, as a deletion does.
             return HunkProbes.ofDeletion(
                     change, hunk, new Site(Math.max(1, hunk.newStart()), Probe.FILE, /* folded= */ false));
         }
@@ -74,8 +76,9 @@ final class BuildFileHunks {
     }
 
     /**
-     * Returns the probe for an added line of a Makefile. It is the code of the objects that the line adds, or of all
-     * that it names if it adds none. A line that sets flags and names no object concerns its whole directory.
+     * Returns the probe for an added line of a Makefile. The probe is the code of the object files that the line adds.
+     * If the line adds no object file, it is the code of all object files that the line names. A line that sets flags
+     * and names no object concerns its whole directory.
      *
      * @param oldWords the words that the hunk deletes
      */
@@ -118,7 +121,7 @@ final class BuildFileHunks {
     private static List<String> withoutProse(String path, String text) {
         boolean hasComments = HAS_HASH_COMMENTS.matcher(path).matches();
         List<String> lines = new ArrayList<>();
-        // The indentation of the keyword "help". Its text is the deeper lines that follow.
+        // The indentation of the keyword "help". The help text is the following lines that are indented further.
         int helpIndent = NOT_IN_HELP;
         for (String line : text.replace("\t", TAB).split("\n", -1)) {
             int indent = line.length() - line.stripLeading().length();

@@ -19,7 +19,7 @@ import java.util.Set;
 record Conditionals(List<Arm> arms) {
 
     /**
-     * One arm, from the line of its directive to that of the next.
+     * One arm, from the line of its own directive to the line of the next directive.
      *
      * @param absence why the arm is left out, if it is
      */
@@ -45,16 +45,17 @@ record Conditionals(List<Arm> arms) {
         List<Arm> arms = new ArrayList<>();
         // Whether an earlier arm of this section was built.
         Truth earlierArmBuilt = Truth.NO;
-        List<Formula> earlierArmsFail = new ArrayList<>();
+        List<Formula> negatedEarlierConditions = new ArrayList<>();
         for (IfSection.Arm arm : section.arms()) {
-            Truth condition = Formula.parse(arm.condition(), true).evaluate(options);
+            Formula conditionHolds = Formula.parse(arm.condition(), /* holds= */ true);
+            Truth condition = conditionHolds.evaluate(options);
             boolean hasCode = !code.get(arm.first(), arm.last()).isEmpty();
             Truth built = hasCode ? Truth.YES : earlierArmBuilt.not().and(condition);
-            List<Formula> guard = new ArrayList<>(earlierArmsFail);
-            guard.add(Formula.parse(arm.condition(), true));
+            List<Formula> guard = new ArrayList<>(negatedEarlierConditions);
+            guard.add(conditionHolds);
             Reason absence = whyLeftOut(new Formula.All(guard), options, earlierArmBuilt == Truth.YES);
             arms.add(new Arm(arm.first(), arm.last(), built, absence));
-            earlierArmsFail.add(Formula.parse(arm.condition(), false));
+            negatedEarlierConditions.add(Formula.parse(arm.condition(), /* holds= */ false));
             // A header is compiled both as C and as assembly, so after a test of __ASSEMBLY__ later arms may be built
             // too.
             boolean testsLanguage = arm.condition().stream().anyMatch(word -> word.startsWith("__ASSEMBL"));
@@ -66,7 +67,7 @@ record Conditionals(List<Arm> arms) {
     /**
      * Returns the reason to report if an arm is left out. If more config options would build it, the reason names them.
      *
-     * @param guard the arm's condition, together with the failure of all earlier arms
+     * @param guard the formula that the arm's condition holds, and the conditions of all earlier arms do not
      * @param fallback whether an earlier arm is built in its place
      */
     private static Reason whyLeftOut(Formula guard, Set<String> options, boolean fallback) {
@@ -74,7 +75,8 @@ record Conditionals(List<Arm> arms) {
         if (lacking.isPresent() && !lacking.get().isEmpty()) {
             return Reason.of(Reason.Kind.OPTION, lacking.get());
         }
-        // An empty optional means that the arm needs an option to be off that is on, as an #else does.
+        // An empty optional means that enabling more options cannot build the arm. An example is the #else of an #ifdef
+        // whose option is enabled.
         return Reason.of(fallback || lacking.isEmpty() ? Reason.Kind.ELSE : Reason.Kind.IFDEF, List.of());
     }
 
@@ -83,7 +85,10 @@ record Conditionals(List<Arm> arms) {
         return excluding(line).isPresent();
     }
 
-    /** Returns an empty probe that says why the place just before this line was left out, by the outermost such arm. */
+    /**
+     * Explains why the place just before this line was left out. The result is a {@link Probe} with no instructions,
+     * which only carries the reason. If nested arms are left out, the outermost arm gives the reason.
+     */
     Probe absence(int line) {
         return excluding(line).map(arm -> Probe.absent(arm.absence)).orElse(Probe.NO_CODE);
     }
@@ -95,8 +100,8 @@ record Conditionals(List<Arm> arms) {
     }
 
     /**
-     * Whether {@code line} is sure to be compiled if the line {@code witness} is: each arm around it is either known to
-     * be built, or contains both.
+     * Whether {@code line} is certainly compiled, given that the line {@code witness} is compiled. That holds if each
+     * arm around {@code line} is known to be built, or contains {@code witness} too.
      */
     boolean builtWith(int line, int witness) {
         return arms.stream().allMatch(arm -> arm.built == Truth.YES || !arm.contains(line) || arm.contains(witness));
