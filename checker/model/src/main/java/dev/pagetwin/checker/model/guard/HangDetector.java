@@ -30,8 +30,8 @@ public final class HangDetector {
     private static final ThreadLocal<@Nullable HangDetector> OF_THREAD = new ThreadLocal<>();
 
     /**
-     * The thread that has loaded this class. Its detector is in a static field, which is much faster than a
-     * thread-local one, and most searches have only this thread.
+     * The thread that has loaded this class. Its detector is in a static field, which is much faster to read than a
+     * thread-local variable. Most searches have only this thread.
      */
     private static final Thread FIRST_THREAD = Thread.currentThread();
 
@@ -92,28 +92,32 @@ public final class HangDetector {
      * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
      */
     public static void count() {
-        if (ofThread().exceedsBudget(1)) {
+        if (ofThread().chargeAndCheckExceeded(1)) {
             throw hang();
         }
     }
 
-    /** Takes the cost of a slow call from the budget. The design's next loop or return notices if that is used up. */
+    /**
+     * Takes the cost of a slow call from the budget. If this uses the budget up, the design's next loop or return
+     * throws.
+     */
     public static void charge(int counts) {
         ofThread().left -= counts;
     }
 
     /**
-     * Called by instrumented code before it creates an array, so that the size of the heap decides no verdict.
+     * Called by instrumented code before it creates an array, so that a huge allocation fails in the same way whatever
+     * the size of the heap.
      *
      * @throws RuntimeException or an error, if the budget is used up or the hook was aborted
      */
     public static void allocate(int elements) {
-        if (elements >= ELEMENTS_PER_COUNT && ofThread().exceedsBudget(elements / ELEMENTS_PER_COUNT)) {
+        if (elements >= ELEMENTS_PER_COUNT && ofThread().chargeAndCheckExceeded(elements / ELEMENTS_PER_COUNT)) {
             throw fail("allocates too much memory in");
         }
     }
 
-    private boolean exceedsBudget(int counts) {
+    private boolean chargeAndCheckExceeded(int counts) {
         left -= counts;
         return left < 0;
     }
@@ -133,8 +137,8 @@ public final class HangDetector {
     }
 
     /**
-     * Throws the reason, or that of an earlier abort of this step. Never returns: the result lets a caller write
-     * {@code throw}.
+     * Throws the reason. If this step was aborted before, throws the earlier reason instead. Never returns; the return
+     * type only lets a caller write {@code throw abort(...)}.
      *
      * @throws RuntimeException or whatever else the reason is
      */
@@ -142,6 +146,7 @@ public final class HangDetector {
         HangDetector detector = ofThread();
         Throwable first = Objects.requireNonNullElse(detector.pendingAbort, reason);
         detector.pendingAbort = first;
+        // A negative budget makes every further count() throw again.
         detector.left = -1;
         throw Thrown.rethrow(first);
     }
@@ -154,12 +159,16 @@ public final class HangDetector {
         return reason;
     }
 
-    /** The name of the design's outermost method that is executing, or else of the reference implementation's. */
+    /**
+     * The name of the design's outermost method that is executing, or else the name of the reference implementation's
+     * outermost method.
+     */
     private static String runningHookName() {
         String hook = null;
         String referenceMethod = "a hook";
         for (StackTraceElement frame : new Throwable().getStackTrace()) {
-            if (Thrown.isForeign(frame)) {
+            boolean isInDesign = Thrown.isForeign(frame);
+            if (isInDesign) {
                 hook = frame.getMethodName();
             } else if (Thrown.isOfImplementation(frame)) {
                 referenceMethod = frame.getMethodName() + " in " + frame.getFileName();

@@ -22,7 +22,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A design runs on one thread here, so it never really deadlocks. Instead, each time that it waits for a lock while
  * it holds others, this class records an {@link Order}. If the recorded orders form a cycle, such as "B under A" and "A
  * under B", tasks that ran them at once could deadlock, and that is a violation. A cycle is harmless if two of its
- * orders hold a common outer lock, or if one of them is a trylock.
+ * orders were taken under a common outer lock, because they cannot run at once. A trylock never waits, so it records no
+ * order.
  *
  * <p>Not thread-safe.
  */
@@ -35,7 +36,10 @@ public final class LockRules {
 
     private boolean hasBeenBusy;
 
-    /** For each lock, its outer locks: the others that were held every time that it was held. */
+    /**
+     * For each lock, its <em>outer locks</em>. Lock A is an outer lock of B if A was held during all the time that B
+     * was held.
+     */
     private final Map<Object, Set<Object>> outerLocks = new HashMap<>();
 
     /**
@@ -50,15 +54,15 @@ public final class LockRules {
     /** A lock that was waited for while others were held, the outermost first. */
     public record Order(List<Taken> held, Taken next) {
         /** The acquisition of this lock among the held ones, or null. */
-        private @Nullable Taken holding(Object lock) {
+        private @Nullable Taken findHeld(Object lock) {
             return find(held, lock);
         }
 
-        /** Whether a common lock keeps two tasks from being in the two places at once. */
+        /** Whether both orders hold the same lock, and not both as readers. Two tasks then cannot run them at once. */
         private boolean excludes(Order other) {
             return held.stream().anyMatch(outer -> {
-                Taken others = other.holding(outer.lock());
-                return others != null && !(outer.shared() && others.shared());
+                Taken sameLock = other.findHeld(outer.lock());
+                return sameLock != null && !(outer.shared() && sameLock.shared());
             });
         }
 
@@ -134,9 +138,11 @@ public final class LockRules {
             }
             orders.add(cycle.get(0));
         }
+        // Only the locks that are held now can remain outer locks of the new lock.
         Set<Object> outer = new HashSet<>();
         held.forEach(taken -> outer.add(taken.lock()));
         outerLocks.computeIfAbsent(next.lock(), lock -> outer).retainAll(outer);
+        // Tell BusyLock, which simulates another CPU holding a lock, about this acquisition.
         BusyLock.taken(next.lock());
         held.add(next);
     }
@@ -174,18 +180,19 @@ public final class LockRules {
     }
 
     /**
-     * Searches depth first for a deadlock. {@code chain} stands for tasks that each wait for a lock which the next one
-     * holds. It is extended with recorded orders until the last task waits for the first.
+     * Searches depth first for a deadlock. Each order in {@code chain} stands for one task, which waits for a lock that
+     * the next task holds. The search appends recorded orders until the last task waits for a lock of the first task.
      *
      * @return whether such a cycle exists; {@code chain} then holds it
      */
     private boolean closesCycle(List<Order> chain) {
         Object wanted = chain.get(chain.size() - 1).next().lock();
-        if (chain.size() > 1 && chain.get(0).holding(wanted) != null) {
+        if (chain.size() > 1 && chain.get(0).findHeld(wanted) != null) {
             return true;
         }
         for (Order holder : orders) {
-            if (holder.holding(wanted) != null
+            // The next task must hold the wanted lock, and must be able to run at the same time as all tasks so far.
+            if (holder.findHeld(wanted) != null
                     && !chain.contains(holder)
                     && chain.stream().noneMatch(holder::excludes)) {
                 chain.add(holder);
@@ -203,7 +210,7 @@ public final class LockRules {
         List<String> parts = new ArrayList<>();
         Order waiter = cycle.get(cycle.size() - 1);
         for (Order order : cycle) {
-            Taken outer = order.holding(waiter.next().lock());
+            Taken outer = order.findHeld(waiter.next().lock());
             parts.add(describe.apply(order.next()) + (outer == null ? "" : " under " + describe.apply(outer)));
             waiter = order;
         }
@@ -231,7 +238,7 @@ public final class LockRules {
         }
     }
 
-    /** A lock that is released while an inner one stays held, as in hand-over-hand locking, is no outer lock of it. */
+    /** If lock A is released while B stays held, as in hand-over-hand locking, A is no longer an outer lock of B. */
     private void forgetOuterLocksThatAreGone() {
         held.forEach(
                 inner -> outerLocks.getOrDefault(inner.lock(), new HashSet<>()).removeIf(outer -> !holds(outer)));
@@ -276,7 +283,7 @@ public final class LockRules {
         return List.copyOf(orders);
     }
 
-    /** Replaces the orders by those of a saved state. */
+    /** Restores the orders from a saved state. */
     public void load(List<Order> saved) {
         held.clear();
         orders.clear();

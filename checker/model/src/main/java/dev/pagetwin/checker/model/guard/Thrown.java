@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Handles the exceptions that come out of a design or of the reference implementation: finds the real failure behind
- * one, words it, and finds the source line that has thrown it.
+ * Handles the exceptions that come out of a design or of the reference implementation: finds the real failure behind an
+ * exception, describes it, and finds the source line that has thrown it.
  *
  * <p>The JIT compiler complicates this. Once an exception such as a {@code NullPointerException} is frequent, the JVM
  * throws it without message and stack trace. So the {@link #text} of such an exception is only its class name, and the
@@ -69,6 +69,7 @@ public final class Thrown {
         if (failure instanceof InvocationTargetException) {
             failure = Objects.requireNonNullElse(failure.getCause(), failure);
         }
+        // A limit of pagetwin is not a failure of the design, so this throws it on.
         Unsupported.rethrow(failure);
         if (failure instanceof OutOfMemoryError error && !isHugeAllocation(error)) {
             throw error;
@@ -87,6 +88,7 @@ public final class Thrown {
         boolean inDesign = error.getStackTrace().length == 0
                 ? PLACES.containsKey(text(error))
                 : designFrame(error) != null || isByImplementation(error);
+        // The heap may only look full because of garbage.
         if (inDesign && !isHeapMostlyFree()) {
             System.gc();
         }
@@ -99,7 +101,8 @@ public final class Thrown {
     }
 
     /**
-     * Throws anything unchanged, even a checked exception. Never returns: the result lets a caller write {@code throw}.
+     * Throws anything unchanged, even a checked exception. Never returns; the return type only lets a caller write
+     * {@code throw rethrow(e)}.
      *
      * @throws E always
      */
@@ -128,15 +131,15 @@ public final class Thrown {
         Place inDesign = placeInDesign(e);
         Place place = inDesign != null ? inDesign : placeInImplementation(e);
         if (place != null) {
-            // These are the two texts by which a difference may name the exception.
+            // A report looks the place up by the failure's text, which comes with or without the prefix.
             PLACES.put(text(e), place);
             PLACES.put(ABORTED_BY + text(e), place);
         }
     }
 
     /**
-     * The innermost frames, if the reference implementation has thrown; else null. The first is often in a helper that
-     * got a wrong argument.
+     * The place of an exception that the reference implementation has thrown, or else null. The place lists several
+     * stack frames, because the innermost frame is often only a helper that was given a wrong argument.
      */
     private static @Nullable Place placeInImplementation(Throwable e) {
         List<StackTraceElement> frames = Stream.of(e.getStackTrace())
@@ -160,6 +163,7 @@ public final class Thrown {
 
     /** Whether the reference implementation has thrown this, and not on behalf of a user's design. */
     public static boolean isByImplementation(Throwable e) {
+        // An exception in a static initializer arrives wrapped in a LinkageError.
         Throwable origin = e instanceof LinkageError ? Objects.requireNonNullElse(e.getCause(), e) : e;
         return designFrame(origin) == null && placeInImplementation(origin) != null;
     }

@@ -123,6 +123,7 @@ public final class Watchdog {
     private void sampleThread(Thread thread, Followed work) {
         long nanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId());
         List<StackTraceElement> frames = new ArrayList<>(List.of(thread.getStackTrace()));
+        // Put the outermost frame first.
         Collections.reverse(frames);
         Stay previous = stays.get(thread);
         List<StackTraceElement> unchangedFrames =
@@ -138,6 +139,9 @@ public final class Watchdog {
         }
     }
 
+    private static boolean isInDesignOrChecker(StackTraceElement frame) {
+        return Thrown.isForeign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.");
+    }
     /** The outermost frames in which two stacks are in the same methods. */
     private static List<StackTraceElement> commonPrefix(List<StackTraceElement> first, List<StackTraceElement> second) {
         int depth = 0;
@@ -150,15 +154,15 @@ public final class Watchdog {
     }
 
     /**
-     * The innermost frame of the implementation. Null if there is none, or if it has called a design's hook or the
-     * checker, and so is not the one that loops.
+     * The innermost frame of the implementation. Null if there is none, or if that frame has called a design's hook or
+     * the checker. In that case the loop is not in the implementation.
      */
     private static @Nullable StackTraceElement innermostOfImplementation(List<StackTraceElement> frames) {
         StackTraceElement innermost = null;
         for (StackTraceElement frame : frames) {
             if (Thrown.isOfImplementation(frame)) {
                 innermost = frame;
-            } else if (Thrown.isForeign(frame) || frame.getClassName().startsWith("dev.pagetwin.checker.")) {
+            } else if (isInDesignOrChecker(frame)) {
                 innermost = null;
             }
         }

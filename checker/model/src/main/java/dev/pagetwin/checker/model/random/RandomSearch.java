@@ -25,9 +25,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The driver of random testing. Executes the runs that a {@link RunSchedule} plans, until one fails or the budget is
  * spent. A run is one sequence of steps from boot, which the specification and the design take in lockstep.
  *
- * <p>The search first replays the counterexamples of the seeded bugs. It then hands the remaining runs to threads or
- * cluster workers in batches. The outcome does not depend on the number or speed of the workers: results are counted in
- * the order of the runs, and batches run in parallel only if the step budget is sure to cover them all.
+ * <p>The search first replays the counterexamples of the seeded (deliberately planted) bugs. It then hands the
+ * remaining runs to threads or cluster workers in batches. The outcome does not depend on the number or speed of the
+ * workers: results are counted in the order of the runs, and batches run in parallel only if the step budget is sure to
+ * cover them all.
  *
  * <p>The caller may say which failures are <em>wanted</em>. A wanted failure ends the search. An unwanted one goes to
  * the listener set by {@link #onUnwanted}, and the search continues.
@@ -79,7 +80,7 @@ public final class RandomSearch {
         }
     }
 
-    /** From now on, calls the listener with each failure that the search goes on past, in the order of the runs. */
+    /** From now on, calls the listener with each unwanted failure, in the order of the runs. */
     public void onUnwanted(Consumer<Found> listener) {
         onUnwanted = listener;
     }
@@ -90,8 +91,8 @@ public final class RandomSearch {
     }
 
     /**
-     * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. The replays of the
-     * seeded bugs' runs are outside the limit and the coverage.
+     * Returns the first diverging run that is wanted, or null at the limit. Call again to continue. Replays of seeded
+     * bugs count neither towards the limit nor towards the coverage.
      *
      * @param wanted may be called by any thread
      * @throws BadInput if the design throws while it boots
@@ -116,7 +117,8 @@ public final class RandomSearch {
         boolean isFirstRound = limit.steps() > 0 && !limit.stop().requested();
         while (isFirstRound || !limit.reached(coverage.steps() - stepsBefore)) {
             isFirstRound = false;
-            List<RunBatch> batches = nextBatches(seed, limit.steps() - (coverage.steps() - stepsBefore));
+            long stepsSpent = coverage.steps() - stepsBefore;
+            List<RunBatch> batches = nextBatches(seed, limit.steps() - stepsSpent);
             for (Supplier<RunBatch.Executed> result : workers.execute(batches, wanted, schedule)) {
                 RunBatch.Executed executed = result.get();
                 addToTotals(executed.tested());
@@ -130,13 +132,16 @@ public final class RandomSearch {
         return null;
     }
 
-    /** Returns the next batch, and as many more as fit into the remaining steps even if each run reaches its limit. */
+    /**
+     * Returns at least one batch. Further batches are added as long as all runs together fit into the remaining steps,
+     * assuming that each run takes its maximum number of steps.
+     */
     private List<RunBatch> nextBatches(long seed, long stepsLeft) {
         List<RunBatch> batches = new ArrayList<>();
         long worstCaseSteps = 0;
         while (batches.size() < workers.batchesAtOnce()) {
-            RunBatch batch =
-                    new RunBatch(seed, runs + (long) RUNS_PER_BATCH * batches.size(), RUNS_PER_BATCH, stepsLeft);
+            long firstRun = runs + (long) RUNS_PER_BATCH * batches.size();
+            RunBatch batch = new RunBatch(seed, firstRun, RUNS_PER_BATCH, stepsLeft);
             for (int i = 0; i < batch.runs(); i++) {
                 worstCaseSteps += batch.run(schedule, i).maxSteps();
             }
@@ -156,7 +161,8 @@ public final class RandomSearch {
 
     /** Adds what another search has tested to the coverage and the rows. */
     public void add(RandomSearch other) {
-        addToTotals(new RunBatch.Tested(0, other.coverage, other.rows()));
+        // The other search's runs are not added, because the count of runs also numbers this search's next run.
+        addToTotals(new RunBatch.Tested(/* runs= */ 0, other.coverage, other.rows()));
     }
 
     /** The coverage so far. */

@@ -45,14 +45,14 @@ import java.util.stream.IntStream;
  * </ol>
  *
  * <p>Some short runs are <em>mutants</em>, which vary the steps of an earlier short run. The {@link ShortRunPlanner}
- * plans the others.
+ * plans the other short runs. Among these, a <em>fresh</em> run takes random steps from boot.
  *
- * <p>Each level of this choice takes its own runs out of the numbering, and passes the index among the remaining runs
- * on to the next level. For example, if run 100 follows 60 replays and 4 stress runs, then its index among the
- * remaining runs is 36. Every run ends by reading back and freeing all memory.
+ * <p>Each kind of run is chosen by an index that leaves out the kinds before it in the list. For example, if run 100
+ * follows 60 replays and 4 stress runs, then its index among the remaining runs is 36. Every run ends by reading back
+ * and freeing all memory.
  *
- * <p>The mix depends on the design. Some designs are only hooks that the reference's core mm code calls. Others change
- * core mm itself, and need more testing.
+ * <p>The mix depends on the design. Some designs consist only of hooks, which the reference implementation's core mm
+ * (generic memory management) code calls. Other designs change core mm itself, and need more testing.
  */
 public final class RunSchedule {
     /** One in so many short runs mutates an earlier one. */
@@ -70,10 +70,10 @@ public final class RunSchedule {
     /** In the search for a {@link ShorterFailure}, one in so many runs is a stress run. */
     private static final int RETRIES_PER_STRESS_RUN = 8;
 
-    /** The exhaustive runs are spread evenly over so many runs, not counting replays and stress runs. */
+    /** The exhaustive runs are spread evenly over this many runs, not counting replays and stress runs. */
     private static final int EXHAUSTIVE_RUN_SPAN = 600;
 
-    /** The default budget is so many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
+    /** The default budget is this many steps for each preset that applies, but at least {@link #MIN_STEPS}. */
     private static final long STEPS_PER_PRESET = 1_100;
 
     private static final long MIN_STEPS = 120_000;
@@ -84,7 +84,10 @@ public final class RunSchedule {
     /** A design that changes core mm has far more code to test than hooks have, and gets every stress run. */
     private static final long STEPS_FOR_CORE_MM = 600_000;
 
-    /** Adjacent entries of our lists are alike, so runs step through a list by this prime to get variety early. */
+    /**
+     * Neighbours in the lists of presets and cases are similar. Successive runs therefore jump through such a list in
+     * steps of this prime, to get variety early.
+     */
     static final long PRIME_STRIDE = 100_003;
 
     /**
@@ -227,13 +230,15 @@ public final class RunSchedule {
         if (!mutates) {
             return shortRunPlanner.plan(shortRuns, seed);
         }
+        long mutantsBefore = shortRuns / MUTATED_ONE_IN;
         return ShortRunPlanner.isLastOfEvery(MUTATED_ONE_IN, shortRuns)
                 ? mutant(number, seed)
-                : shortRunPlanner.plan(shortRuns - shortRuns / MUTATED_ONE_IN, seed);
+                : shortRunPlanner.plan(shortRuns - mutantsBefore, seed);
     }
 
     /**
-     * Plans a short run that is neither a mutant nor an {@link ActivityRun}. {@code index} such runs came before it.
+     * Plans a short run that is neither a mutant nor an {@link ActivityRun}. {@code index} counts only short runs of
+     * this kind.
      */
     public PlannedRun shortRun(long index, long seed) {
         return shortRunPlanner.planSingleSteps(index, seed);
@@ -246,7 +251,9 @@ public final class RunSchedule {
                 : shortRunPlanner.plan(number - number / RETRIES_PER_STRESS_RUN, seed);
     }
 
-    /** The number of exhaustive runs among the first runs, where replays and stress runs are not counted. */
+    /**
+     * How many of the first {@code nonStressRuns} runs are exhaustive runs. Replays and stress runs are not counted.
+     */
     private long exhaustiveRunsBefore(long nonStressRuns) {
         int total = exhaustiveRuns.size();
         int span = Math.max(total, EXHAUSTIVE_RUN_SPAN);
@@ -277,7 +284,8 @@ public final class RunSchedule {
      */
     private static void replayWithBusyLocks(LiveRun run, List<Op> ops) {
         MmId first = MmId.of(0);
-        Cleanup.of(run).appendKeeping(run.machine().alive(first) ? first : null);
+        MmId survivor = run.machine().alive(first) ? first : null;
+        Cleanup.of(run).appendKeeping(survivor);
         run.withRaces((op, before) -> withFirstTrylockFailing(op));
         ops.forEach(run::takeIfEnabled);
     }
@@ -287,10 +295,11 @@ public final class RunSchedule {
     }
 
     /**
-     * Mutates an earlier short run, which may itself be a mutant. Another worker may have had that run, so the mutant
-     * repeats it to learn its steps.
+     * Mutates an earlier short run, which may itself be a mutant. Another worker may have executed the earlier run, so
+     * the mutant first repeats that run to learn its steps.
      */
     private PlannedRun mutant(long number, long seed) {
+        // The run's steps are drawn from the seed. These choices use its complement, to be independent of the steps.
         RandomNumbers choices = RandomNumbers.of(~seed);
         while (true) {
             long earlier = choices.nextLong(replays(), number);
@@ -377,6 +386,7 @@ public final class RunSchedule {
 
     /** Says, for the report, which stress machines a search of so many runs has tested. */
     public String describeStressRuns(long runs) {
+        // A search has no stress runs only if the user has named its presets.
         if (stressLaps.runsPerLap() == 0) {
             return "none, since presets were named";
         }

@@ -17,7 +17,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Plans the short runs of a {@link RunSchedule}, except for mutants. They rotate through four sources of steps:
+ * Plans the short runs of a {@link RunSchedule}, except for mutants (runs that vary an earlier run). They rotate
+ * through four sources of steps:
  *
  * <ul>
  *   <li>an {@link ActivityRun} makes random whole calls;
@@ -26,8 +27,9 @@ import java.util.function.Function;
  *   <li>a <em>sweep</em> is a {@link CleanFolioRun}, which tries a hardware race at each PTE write.
  * </ul>
  *
- * <p>Each method gets the index of the run among the runs that it plans. It takes every nth index for one source, and
- * passes the index among the remaining runs on to the next. Thread-safe.
+ * <p>The source is chosen in stages, by the run's index. For example, {@link #plan} gives every fifth index to an
+ * {@link ActivityRun}. It renumbers the other indexes without gaps, and passes them to {@link #planSingleSteps}, which
+ * divides them again. Thread-safe.
  */
 final class ShortRunPlanner {
     /** One in so many short runs starts from boot. */
@@ -46,9 +48,10 @@ final class ShortRunPlanner {
     /** One start without steps for each preset that applies to the design. */
     private final List<RunStart> freshStarts;
 
-    /** The seeded bugs whose steps short runs vary: those on small machines, and none unless the search is full. */
+    /** The starts of continued runs: the seeded bugs on small machines. Empty if the search has only fresh runs. */
     private final List<RunStart> continuedStarts;
 
+    /** The starts of the continued runs that begin with a {@link PartialFolio}. */
     private final List<RunStart> partialFolios;
 
     /** The sweeps, for a design with page tables of its own. They take the place of the first continued runs. */
@@ -84,6 +87,7 @@ final class ShortRunPlanner {
                         .filter(start -> !ModelSize.isLarge(start.preset.bounds()))
                         .toList()
                 : List.of();
+        // skipReason() is null if the design supports the machine.
         this.partialFolios = PartialFolio.all().stream()
                 .filter(start -> design.skipReason(start.preset().bounds()) == null)
                 .map(start -> new RunStart(start.preset(), start.ops(), variants.apply(start.preset())))
@@ -104,7 +108,7 @@ final class ShortRunPlanner {
         return sweeps.size();
     }
 
-    /** Plans a run from any of the four sources. {@code index} such runs came before it. */
+    /** Plans a run from any of the four sources. {@code index} is its number among the runs of this planner. */
     PlannedRun plan(long index, long seed) {
         if (wholeCallPresets.isEmpty()) {
             return planSingleSteps(index, seed);
@@ -135,7 +139,7 @@ final class ShortRunPlanner {
         if (index % FRESH_ONE_IN == 0) {
             return runFromStart(PlannedRun.Origin.FRESH, freshStarts, freshRuns, seed);
         }
-        // The fresh runs so far are one for each full group, and the first run of this group.
+        // Each group of FRESH_ONE_IN indexes starts with a fresh run. The 1 is the fresh run of the current group.
         long continuedRuns = index - freshRuns - 1;
         if (continuedRuns < sweeps.size()) {
             return sweep(sweeps.get((int) continuedRuns), seed);
@@ -185,7 +189,10 @@ final class ShortRunPlanner {
         return starts.get((int) (position * PRIME_STRIDE % starts.size()));
     }
 
-    /** Whether runs also try steps that must be rejected. Pointless for hooks, which cannot change what is rejected. */
+    /**
+     * Whether runs also try steps that must be rejected. A design of only hooks cannot change what is rejected, so it
+     * does not need them.
+     */
     boolean testsRejections() {
         return !design.hasOnlyHooks();
     }

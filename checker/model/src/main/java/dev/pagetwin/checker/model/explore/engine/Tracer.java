@@ -30,6 +30,7 @@ final class Tracer {
 
     /** The first violation that expanding this level has found, with a shortest trace. */
     SearchResult.Violation violation(Violations found, int level) {
+        // Either a state violates a property, or a transition does. In both cases, first trace the way to the state.
         boolean inState = Violations.isSome(found.state());
 
         Deque<Integer> ordinals = ordinalsLeadingTo(level, inState ? found.state() : found.step());
@@ -43,7 +44,7 @@ final class Tracer {
         return violation(inState ? expander.violation() : picker.brokenProperty, trace, /* ofProgress= */ false);
     }
 
-    /** The violation of progress by the state at this position of a level. */
+    /** Builds the violation, with its trace, for a state that cannot make progress. */
     SearchResult.Violation stall(int level, long position) {
         ShortestTrace trace = replay(ordinalsLeadingTo(level, position));
         loadPicked();
@@ -97,7 +98,7 @@ final class Tracer {
     private static final class Picker implements Sink {
         private final int payloadWords;
 
-        /** The number of transitions still to come before the wanted one; negative once that has passed. */
+        /** How many more transitions to skip before picking one. Negative after the pick. */
         private int toSkip;
 
         /** The action of the picked transition, or -1 if none was picked yet. */
@@ -128,7 +129,9 @@ final class Tracer {
         }
 
         private void offer(int byAction, long[] words) {
-            if (toSkip-- == 0) {
+            boolean isWanted = toSkip == 0;
+            toSkip--;
+            if (isWanted) {
                 action = byAction;
                 state = words;
             }
@@ -141,6 +144,7 @@ final class Tracer {
 
         @Override
         public void next(int byAction, long hi, long lo, long[] words, int from, int length) {
+            // In a model without payloads, the one-word key is the whole state.
             offer(byAction, payloadWords == 0 ? new long[] {lo} : Arrays.copyOfRange(words, from, from + length));
         }
 

@@ -35,7 +35,8 @@ public final class WorkerPool implements AutoCloseable {
     /**
      * Gives the task each worker's number, and waits for all workers.
      *
-     * @throws RuntimeException if a task threw it; the worker with the lowest number wins
+     * @throws RuntimeException if a task threw it. If several threw, the exception of the lowest-numbered worker is
+     *     rethrown
      * @throws IllegalStateException if the wait is interrupted
      */
     public void run(IntConsumer task) {
@@ -71,13 +72,14 @@ public final class WorkerPool implements AutoCloseable {
      * Runs the tasks 0 to {@code count - 1} on a pool, and returns their results in that order. If a task threw, its
      * supplier throws the same exception.
      *
-     * <p>No further task starts once one has thrown, or has given a result for which {@code isLast} is true. All tasks
-     * with lower numbers still finish, so up to that task the results do not depend on the number of threads.
+     * <p>No further task starts once a task has thrown, or has given a result for which {@code isLast} is true. All
+     * tasks with lower numbers still finish, so up to that task the results do not depend on the number of threads.
      */
     public static <T extends Object> List<Supplier<T>> inOrder(
             int threads, int count, IntFunction<T> task, Predicate<T> isLast) {
         Map<Integer, Supplier<T>> results = new ConcurrentSkipListMap<>();
         AtomicInteger next = new AtomicInteger();
+        // Each worker takes the next unclaimed index. Setting `next` to `count` keeps further tasks from starting.
         try (WorkerPool pool = new WorkerPool(Math.max(1, Math.min(threads, count)))) {
             pool.run(worker -> {
                 for (int index = next.getAndIncrement(); index < count; index = next.getAndIncrement()) {

@@ -50,7 +50,7 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
      * What a worker sends back.
      *
      * @param passed the results of the job's batches, up to the first that did not pass
-     * @param coverage what those have covered of the design's code; null if that is not measured
+     * @param coverage the coverage of the design's code by the job; null if that is not measured
      */
     private record Answer(
             List<RunBatch.Tested> passed, @Nullable Serializable coverage) implements Serializable {}
@@ -74,8 +74,9 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
                     passed.add(executed.tested());
                 }
             } catch (BadInput | Unsupported e) {
-                // The driver runs this batch again, and reports the error.
+                // The main process runs this batch again, and reports the error.
             }
+            // The design's probe measures its code coverage.
             return new Answer(passed, design.probe().exportCoverage());
         }
     }
@@ -92,11 +93,9 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         int shards = Math.max(1, Math.min(cluster.shards(), batches.size()));
         List<Job> jobs = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
-            jobs.add(new Job(
-                    name,
-                    presets,
-                    List.copyOf(
-                            batches.subList(batches.size() * shard / shards, batches.size() * (shard + 1) / shards))));
+            int from = batches.size() * shard / shards;
+            int to = batches.size() * (shard + 1) / shards;
+            jobs.add(new Job(name, presets, List.copyOf(batches.subList(from, to))));
         }
         List<Answer> answers;
         try {
@@ -113,20 +112,22 @@ public record ClusterWorkers(Cluster cluster, DesignName name, Design design, Li
         List<Supplier<RunBatch.Executed>> results = new ArrayList<>();
         for (int shard = 0; shard < shards; shard++) {
             List<RunBatch.Tested> passed = answers.get(shard).passed();
-            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, List.of(), null)));
+            passed.forEach(tested -> results.add(() -> new RunBatch.Executed(tested, /* unwanted= */ List.of(), /* found= */ null)));
             List<RunBatch> sent = jobs.get(shard).batches();
             for (int i = passed.size(); i < sent.size(); i++) {
                 RunBatch batch = sent.get(i);
-                results.add(
-                        i == passed.size()
-                                ? () -> repeatFailure(batch, schedule, wanted)
+                boolean failedOnWorker = i == passed.size();
+                results.add(failedOnWorker ? () -> repeatFailure(batch, schedule, wanted)
                                 : () -> batch.execute(schedule, wanted));
             }
         }
         return results;
     }
 
-    /** Executes here a batch that failed on a worker. If it now passes, the design is not deterministic: an error. */
+    /**
+     * Repeats, in this process, a batch that failed on a worker. Throws if it now passes, because the design is then
+     * not deterministic.
+     */
     private RunBatch.Executed repeatFailure(
             RunBatch batch, RunSchedule schedule, Predicate<RandomSearch.Found> wanted) {
         RunBatch.Executed executed = batch.execute(schedule, wanted);

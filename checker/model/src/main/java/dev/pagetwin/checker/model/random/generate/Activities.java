@@ -61,15 +61,21 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A process maps half of its address space, called its <em>range</em>. The other half is the target of mremap.
  *
- * <p>Three inherited helpers recur. {@code first} returns the first enabled one of some steps. {@code step} is the goal
- * of taking that one step. {@code withFrames} finds free frames for a step that allocates. {@code a.then(b)} is the
- * goal that follows {@code a} and then {@code b}, and {@code a.once()} takes only one step of {@code a}.
+ * <p>The code relies on these helpers, which are inherited or belong to {@link Goal}:
  *
- * <p>A {@link Machine} named {@code m} is the state for which a method or goal is asked. Where a goal outlives that
- * state, its own parameter is named {@code now}.
+ * <ul>
+ *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
+ *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
+ *   <li>{@code withFrames(m, order, make)} finds free frames, and returns the step that {@code make} builds for them.
+ *   <li>{@code a.then(b)} is the goal that follows goal {@code a} and then goal {@code b}.
+ *   <li>{@code a.once()} takes only one step of goal {@code a}.
+ * </ul>
+ *
+ * <p>A parameter named {@code m} is a state of the specification. A goal is evaluated later than the method that
+ * creates it. So where both have a state, the goal's parameter is named {@code now}.
  */
 final class Activities extends KernelGoals {
-    /** The kinds of activity. Those up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
+    /** The kinds of activity. The kinds up to {@link #PROTECT} are done by a process, and the rest by the kernel. */
     enum Kind {
         READ,
         READ_BYPASSING_SWAP_CACHE,
@@ -111,7 +117,7 @@ final class Activities extends KernelGoals {
      */
     record Activity(Kind kind, MmId mm, int page) {
         Activity(Kind kind, MmId mm) {
-            this(kind, mm, 0);
+            this(kind, mm, /* page= */ 0);
         }
     }
 
@@ -137,9 +143,9 @@ final class Activities extends KernelGoals {
 
     private final boolean isShmem;
 
-    /** Creates goals that reuse a freed frame or slot at once, so that a stale reference to one does harm. */
+    /** Creates goals that reuse a freed frame or slot at once, so that a stale reference has a visible effect. */
     Activities(Bounds bounds) {
-        super(bounds, op -> true);
+        super(bounds, /* allowed= */ op -> true);
         this.folioPages = 1 << bounds.order();
         this.rangePages = bounds.vas() / 2;
         this.isShmem = bounds.offsets() > 0;
@@ -183,12 +189,12 @@ final class Activities extends KernelGoals {
     private Goal processGoal(Kind kind, Machine m, MmId mm, Va start, Va va) {
         Offset offset = m.offset(mm, va);
         return switch (kind) {
-            case READ -> faultIn(mm, va, /* write= */ false, Goal.REACHED);
+            case READ -> faultIn(mm, va, /* write= */ false, /* preferred= */ Goal.REACHED);
             case READ_BYPASSING_SWAP_CACHE -> faultIn(mm, va, /* write= */ false, now -> bypassingSwapInStep(now, mm));
             case READ_FREEING_SLOT -> faultIn(mm, va, /* write= */ false, now -> first(now, new SwapInFree.Slot(mm)));
             case READ_WHOLE_FOLIO -> faultIn(mm, va, /* write= */ false, now -> largeSwapInStep(now, mm));
             case WRITE -> write(mm, va);
-            case GUP_WRITE -> step(new GupWrite(mm, va, 1));
+            case GUP_WRITE -> step(new GupWrite(mm, va, /* data= */ 1));
             case FORK -> fork(m, mm);
             case MOVE -> move(mm, start, va);
             case PROTECT -> protect(m.mm(mm).vmas().at(va), mm, start, va);
@@ -204,17 +210,23 @@ final class Activities extends KernelGoals {
         return call(mm, forks);
     }
 
-    /** Drops a page: a private one with {@code MADV_DONTNEED}, and a shmem page by punching a hole at its offset. */
+    /**
+     * Drops a page. A private page has no offset, and is dropped with {@code MADV_DONTNEED}. A shmem page is dropped by
+     * punching a hole at its offset.
+     */
     private Goal discard(MmId mm, Va va, @Nullable Offset offset) {
-        return call(mm, offset == null ? new Madvise(mm, va, 1, Advice.DONTNEED) : new Punch(offset));
+        return call(mm, offset == null ? new Madvise(mm, va, /* len= */ 1, Advice.DONTNEED) : new Punch(offset));
     }
 
-    /** Moves the range to the other half of the addresses; or one page, if the range has several VMAs. */
+    /**
+     * Moves the range to the other half of the addresses. If the range has several VMAs, moves only the page at
+     * {@code va}.
+     */
     private Goal move(MmId mm, Va start, Va va) {
         Va otherHalf = Va.of(start.index() < rangePages ? rangePages : 0);
         Va samePageInOtherHalf = Va.of((va.index() + rangePages) % (2 * rangePages));
         Op moveRange = new Mremap(mm, start, rangePages, rangePages, otherHalf);
-        Op movePage = new Mremap(mm, va, 1, 1, samePageInOtherHalf);
+        Op movePage = new Mremap(mm, va, /* len= */ 1, /* size= */ 1, samePageInOtherHalf);
         return call(mm, moveRange, movePage);
     }
 
@@ -234,7 +246,7 @@ final class Activities extends KernelGoals {
 
     /**
      * An mprotect of the range. A writable VMA with tags becomes read-only. Any other VMA becomes writable and gets
-     * tags. If tags were off before, the process then stores one, so that there is a tag to lose.
+     * tags. If tags were off before, the process then stores a tag, so that there is a tag to lose.
      */
     private Goal protect(Vma vma, MmId mm, Va start, Va va) {
         Prot prot = vma.mte() && vma.prot().writable() ? Prot.RO : Prot.RW;
@@ -256,6 +268,7 @@ final class Activities extends KernelGoals {
             return kind == Kind.READAHEAD ? read.once() : Goal.REACHED;
         }
         Pfn head = m.head(page);
+        // Leave the folio alone while other work on it is in progress.
         if (Finishing.isBusy(m.folio(head))) {
             return Goal.REACHED;
         }
@@ -318,24 +331,27 @@ final class Activities extends KernelGoals {
 
     /** Enables tags on one page with mprotect. */
     Goal enableTags(MmId mm, Va va) {
-        return call(mm, new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true));
+        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true));
     }
 
     /** Gives a page {@code PROT_NONE}. */
     Goal forbidAccess(Machine m, MmId mm, Va va) {
-        return call(
-                mm, new Mprotect(mm, va, 1, Prot.NONE, m.mm(mm).vmas().at(va).mte()));
+        boolean hasMte = m.mm(mm).vmas().at(va).mte();
+        return call(mm, new Mprotect(mm, va, /* len= */ 1, Prot.NONE, hasMte));
     }
 
-    /** Pins a page for writing, or else for reading. */
+    /** Pins a page for writing if that is allowed, and otherwise for reading. */
     Goal pin(MmId mm, Va va) {
         return step(new Pin(mm, va, /* write= */ true), new Pin(mm, va, /* write= */ false));
     }
 
-    /** Stores a tag that no page and no slot has yet, so that stale tags show. */
+    /**
+     * Writes to a page. If possible, stores a tag that no page and no slot has yet, so that stale tags can be detected.
+     * Otherwise stores data.
+     */
     Goal write(MmId mm, Va va) {
-        Goal store = m -> first(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, 1));
-        return faultIn(mm, va, /* write= */ true, Goal.REACHED).then(store.once());
+        Goal store = m -> first(m, new Stg(mm, va, /* granule= */ 0, unusedTag(m)), new Store(mm, va, /* data= */ 1));
+        return faultIn(mm, va, /* write= */ true, /* preferred= */ Goal.REACHED).then(store.once());
     }
 
     /** One more than the highest tag in the first granule of any page or slot. Wraps around to 1. */
@@ -347,16 +363,17 @@ final class Activities extends KernelGoals {
         for (SlotId slot : m.bounds().slotIds()) {
             highest = Math.max(highest, ReportedMachine.content(m, slot).tags().get(0));
         }
-        return 1 + highest % (m.bounds().tags() - 1);
+        int largestTag = m.bounds().tags() - 1;
+        return 1 + highest % largestTag;
     }
 
     /**
      * Takes the page faults that an access needs, but not the access itself.
      *
-     * @param preferred gives the step to take within a fault where there is a choice
+     * @param preferred gives the step to prefer while a fault is in progress; {@link Goal#REACHED} for no preference
      */
     private Goal faultIn(MmId mm, Va va, boolean write, Goal preferred) {
-        Op access = write ? new Store(mm, va, 0) : new Load(mm, va);
+        Op access = write ? new Store(mm, va, /* data= */ 0) : new Load(mm, va);
         return m -> {
             if (!m.alive(mm)) {
                 return null;
@@ -411,7 +428,7 @@ final class Activities extends KernelGoals {
         if (slotAt(m, mm, va) == null) {
             return Goal.REACHED;
         }
-        // Takes one folio out of the swap cache: the first for which that is possible.
+        // This goal removes the first folio from the swap cache that can be removed.
         Goal freeSwap = now ->
                 first(now, now.folios().keys().stream().map(FreeSwap::new).toArray(Op[]::new));
         return step(new Swapoff(device))

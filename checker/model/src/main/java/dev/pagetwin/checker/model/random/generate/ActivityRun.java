@@ -41,7 +41,10 @@ public final class ActivityRun {
     private final Cleanup cleanup;
     private final List<Goal> suspended = new ArrayList<>();
 
-    /** The kinds of activity in this run. As in swarm testing, they are a random subset, so that they meet often. */
+    /**
+     * The kinds of activity in this run. As in swarm testing, they are a random subset, so that the same few kinds
+     * often act on one page.
+     */
     private final List<Kind> kinds = new ArrayList<>(KINDS_IN_EVERY_RUN);
 
     /** The page that the last activity was about. */
@@ -61,7 +64,9 @@ public final class ActivityRun {
         Stream.of(Kind.values()).filter(kind -> random.oneIn(3)).forEach(kinds::add);
     }
 
-    /** The machines that apply to a design: two private pages, two of shmem, and a folio of four. */
+    /**
+     * The machines that apply to a design. A process maps two private pages, two shmem pages, or a folio of four pages.
+     */
     public static List<Preset> presets(Design design) {
         Bounds pages = new Bounds(
                 /* mms= */ 3,
@@ -74,6 +79,8 @@ public final class ActivityRun {
                 Activities.SYNC_DEVICE);
         Bounds async = pages.withProfile(Activities.ASYNC_DEVICE);
         Bounds folio = pages.withPages(12).withSizes(2, 8, 8).withOrder(2);
+        // The first machine is listed twice, to get twice as many runs. skipReason() is null if the design supports a
+        // machine.
         return Stream.of(pages, pages, async, pages.withOffsets(2), folio)
                 .filter(bounds -> design.skipReason(bounds) == null)
                 .map(bounds -> DesignPresets.fitting(
@@ -109,18 +116,22 @@ public final class ActivityRun {
         Machine m = run.machine();
         MmId mm = random.pick(m.mms().keys());
         Kind kind = random.pick(kinds);
+        // There is no activity for exit. Instead, half of the forks become an exit if another process exists.
         if (kind == Kind.FORK && m.mms().size() > 1 && random.nextBoolean()) {
             finishAll();
             cleanup.call(new Exit(mm));
             return;
         }
+        // Usually stay on the same page, so that it builds up a history.
         if (random.oneIn(3)) {
             page = random.nextInt(bounds.vas() / 2);
         }
         Goal goal = activities.begin(new Activity(kind, mm, page), m);
         boolean suspendsEarly = random.oneIn(4);
-        int steps = suspendsEarly ? 1 + random.nextInt(2 + (1 << bounds.order())) : Activities.MOST_STEPS;
-        if (follow(goal, steps)) {
+        int folioPages = 1 << bounds.order();
+        int steps = suspendsEarly ? 1 + random.nextInt(2 + folioPages) : Activities.MOST_STEPS;
+        boolean isUnfinished = follow(goal, steps);
+        if (isUnfinished) {
             suspended.add(goal);
         }
     }
@@ -144,7 +155,8 @@ public final class ActivityRun {
     }
 
     /**
-     * Takes at most so many steps of a goal. Returns true if it stopped at that limit, so that the goal may have more.
+     * Takes at most {@code steps} steps of a goal. Returns true if it stopped at that limit, so that the goal may have
+     * more.
      */
     private boolean follow(Goal goal, int steps) {
         for (int step = 0; step < steps; step++) {
@@ -152,7 +164,8 @@ public final class ActivityRun {
             if (op == null) {
                 return false;
             }
-            if (!run.take(maybeFailSave(op))) {
+            boolean succeeded = run.take(maybeFailSave(op));
+            if (!succeeded) {
                 // The kernel undoes a call that has failed.
                 finishAll();
                 return false;
@@ -166,8 +179,11 @@ public final class ActivityRun {
         if (!(op instanceof SavesTags save) || random.nextInt(4) >= failingSavesInFour) {
             return op;
         }
+        // Under refinement a design may allocate differently from the reference, so any of its allocations may be
+        // failed.
         boolean failsAnyAllocation = run.twin().comparison().refines() && random.nextBoolean();
         Op failing = save.withTagalloc(failsAnyAllocation ? RandomGoals.anyFailure(bounds, random) : Op.Alloc.FAILS);
-        return failing.guard(run.machine()) == null && run.allows(failing) ? failing : op;
+        boolean isEnabled = failing.guard(run.machine()) == null;
+        return isEnabled && run.allows(failing) ? failing : op;
     }
 }

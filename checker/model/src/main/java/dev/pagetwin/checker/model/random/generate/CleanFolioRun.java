@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 /**
  * A run that looks for races between the kernel and the hardware's updates of the dirty and access bits. It maps a
  * folio of two contpte blocks, makes its PTEs clean and old, and makes some fixed calls on it. For each step, a
- * {@link RaceSweep} tries a hardware access at every PTE write. Random races would seldom do: the window may be one
- * access to one PTE out of 16.
+ * {@link RaceSweep} tries a hardware access at every PTE write. Random races would seldom find these bugs, because the
+ * race may need one particular access to one PTE out of 16.
  *
  * @param calls the first step of each call; the run finishes a call before it begins the next
  */
@@ -45,8 +45,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static final int REAL_BLOCK = 16;
 
     /**
-     * The runs for those of the CPUs that manage the dirty bit. Blocks of 2 PTEs come first. Blocks of 16 cost more, so
-     * they run only at the lowest and the highest break-before-make (BBM) level.
+     * The runs for each given CPU whose hardware sets the dirty bit. Blocks of 2 PTEs come first. Blocks of 16 cost
+     * more, so they run only at the lowest and the highest break-before-make (BBM) level.
      */
     public static List<CleanFolioRun> all(List<Cpu> cpus) {
         List<CleanFolioRun> runs = new ArrayList<>();
@@ -70,8 +70,8 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
     private static Preset preset(int block) {
         Bounds bounds = new Bounds(
                         /* mms= */ 2,
-                        4 * block + 1,
-                        4 * block,
+                        /* vas= */ 4 * block + 1,
+                        /* pages= */ 4 * block,
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 2,
@@ -138,9 +138,12 @@ public record CleanFolioRun(Preset preset, List<Op> calls) {
         // MADV_FREE makes the PTEs clean and old.
         run.take(new Batch.Free(MM, START));
         Cleanup cleanup = new Cleanup(run, new RandomGoals(preset, run::allows, random));
+        // Before each step, the sweep tries all races. If one makes the design fail, the run takes the step with that
+        // race.
         run.withRaces((op, before) -> sweep.withFailingRace(run.ops(), before, op));
         for (Op call : calls) {
             run.takeIfEnabled(call);
+            // Continue the call with a step that handles a whole batch of PTEs, if one applies.
             List.of(new Batch.Protect(MM), new Batch.Move(MM), new Batch.Fork(MM))
                     .forEach(run::takeIfEnabled);
             cleanup.finishCalls();

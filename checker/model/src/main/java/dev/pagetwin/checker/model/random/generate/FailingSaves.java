@@ -35,11 +35,14 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     private static final Va START = Va.of(0);
 
     /**
-     * The limit on allocations to fail, for each page. A save with more allocates in a loop, whose rounds are alike.
+     * The limit on allocations to fail, for each page. A save that allocates more often does so in a loop, and further
+     * rounds of that loop would test nothing new.
      */
     private static final int MAX_ALLOCATIONS_PER_PAGE = 8;
 
-    /** The runs for a design: of a private page, of shmem, and of a folio of four pages. */
+    /**
+     * The runs that apply to a design: one for a private page, one for a shmem page, and one for a folio of four pages.
+     */
     static List<FailingSaves> all(Design design) {
         Bounds page = new Bounds(
                 /* mms= */ 1,
@@ -66,12 +69,14 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     @Override
     public int expectedSteps() {
+        // About 100 steps for each subset of tagged pages.
         return 100 << pages();
     }
 
     @Override
     public void run(LiveRun run) {
-        for (int taggedPageMask = 1; taggedPageMask < 1 << pages(); taggedPageMask++) {
+        int subsetsOfPages = 1 << pages();
+        for (int taggedPageMask = 1; taggedPageMask < subsetsOfPages; taggedPageMask++) {
             // A design that must match the reference exactly allocates once for each tagged page.
             int maxAllocations = run.twin().comparison().refines()
                     ? MAX_ALLOCATIONS_PER_PAGE * pages()
@@ -85,10 +90,12 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
     private void failEachAllocation(LiveRun run, int taggedPageMask, boolean savedBefore, int maxAllocations) {
         for (int nth = 1; nth <= maxAllocations; nth++) {
             int allocations = runCase(run, taggedPageMask, savedBefore, Op.Alloc.failsFrom(nth));
+            // The save has not reached the nth allocation, so every allocation has had its turn.
             if (allocations < nth) {
                 return;
             }
-            // A single failure differs from a lasting one only for a design that goes on allocating.
+            // Also fail only the nth allocation. That is a new case only if the design kept allocating after the
+            // failure.
             if (allocations > nth) {
                 runCase(run, taggedPageMask, savedBefore, Op.Alloc.failsAt(nth));
             }
@@ -123,7 +130,8 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
 
     private void storeTags(LiveRun run, Activities activities, int taggedPageMask) {
         for (int page = 0; page < pages(); page++) {
-            if ((taggedPageMask >> page & 1) == 1) {
+            boolean isTagged = (taggedPageMask & (1 << page)) != 0;
+            if (isTagged) {
                 run.reach(activities.enableTags(MM, START.plus(page)));
                 run.reach(activities.write(MM, START.plus(page)));
             }
@@ -135,11 +143,12 @@ record FailingSaves(Preset preset) implements ExhaustiveRun {
      */
     private static int swapOut(LiveRun run, Goal reclaim, Op.Alloc failing) {
         int allocations = 0;
-        boolean goesOn = true;
-        for (Op op = reclaim.next(run.machine()); op != null && goesOn; op = reclaim.next(run.machine())) {
+        boolean lastStepSucceeded = true;
+        for (Op op = reclaim.next(run.machine()); op != null && lastStepSucceeded; op = reclaim.next(run.machine())) {
             Op injected = op instanceof SavesTags save ? save.withTagalloc(failing) : op;
+            // guard() is null if the specification accepts the step.
             boolean injects = op instanceof SavesTags && injected.guard(run.machine()) == null && run.allows(injected);
-            goesOn = run.take(injects ? injected : op);
+            lastStepSucceeded = run.take(injects ? injected : op);
             if (injects) {
                 allocations = Math.max(allocations, run.twin().implementation().allocations());
             }

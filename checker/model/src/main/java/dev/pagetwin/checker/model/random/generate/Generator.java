@@ -28,35 +28,40 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ol>
  *   <li>The current goal. Independent steps seldom carry a page through swap and back, so a run now and then picks one
  *       of the {@link RandomGoals}, and follows it for a while. It may leave the goal half done.
- *   <li>A draw by {@link Weights} among the <em>enabled</em> steps, which are those that the specification accepts in
- *       this state.
- *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation does too.
+ *   <li>A draw by {@link Weights} among the <em>enabled</em> steps. A step is enabled if the specification accepts it
+ *       in this state.
+ *   <li>Rarely, a <em>near miss</em>: a step that the specification rejects, to test that the implementation rejects it
+ *       too.
  * </ol>
  */
 public final class Generator {
-    /** Before each step, so many random steps are probed: if the specification rejects one, the implementation must. */
+    /**
+     * The number of random steps that are <em>probed</em> before each real step. A probe checks that the implementation
+     * rejects a step if the specification does. It does not change the state.
+     */
     private static final int PROBES_PER_STEP = 16;
 
     private static final int MIN_RUN_LENGTH = 15;
     private static final int MAX_RUN_LENGTH = 120;
 
     /**
-     * Only one in so many steps that change nothing is taken. Loads are always enabled, and would fill half of a run.
+     * A drawn step that changes nothing is taken with a chance of one in this number. Loads are always enabled, and
+     * would fill half of a run.
      */
     private static final int UNCHANGED_ONE_IN = 6;
 
     /**
-     * Only one in so many steps that close a race window is taken. A race needs up to six steps of another task, so its
-     * window must stay open longer than the weights would let it.
+     * A drawn step that closes a race window is taken with a chance of one in this number. A race needs up to six steps
+     * of another task, and by the weights alone the window would close sooner.
      */
     private static final int CLOSES_ONE_IN = 8;
 
-    /** A goal is followed for a random number of steps, up to so many for each page of the largest folio. */
+    /** A goal is followed for a random number of steps, up to this many for each page of the largest folio. */
     private static final int MAX_GOAL_STEPS_PER_PAGE = 12;
 
     private static final int NEAR_MISS_ONE_IN = 25;
 
-    /** A near miss is the best of at most so many random steps. */
+    /** A near miss is the most interesting of at most this many random steps. */
     private static final int NEAR_MISS_SAMPLE = 32;
 
     private final Preset preset;
@@ -165,7 +170,9 @@ public final class Generator {
             boolean favoursRaces = random.oneIn(3);
             // A run that favours races picks few goals, and so leaves more steps to the weights.
             this.goalOneIn = favoursRaces ? 12 : random.pick(List.of(2, 4, 8));
-            // Some runs switch off a few kinds of operation. A preset with all optional paths also loses half of those.
+            // Some runs switch off a few kinds of operation. Operations also come in groups, called paths, such as all
+            // steps of migration. Preset.MORE lists the optional paths. If the preset enables all of them, each is
+            // switched off with a chance of one half.
             boolean dropsKinds = random.oneIn(3);
             boolean dropsPaths = preset.paths().equals(Preset.MORE);
             Map<String, Boolean> droppedPaths = new HashMap<>();
@@ -174,7 +181,6 @@ public final class Generator {
                 if (dropsKinds && random.oneIn(8)) {
                     continue;
                 }
-                // A path is a group of operations, such as all steps of migration. MORE lists the optional ones.
                 boolean mayDropPath = dropsPaths && Preset.MORE.contains(kind.path());
                 boolean isPathDropped =
                         mayDropPath && droppedPaths.computeIfAbsent(kind.path(), path -> random.nextBoolean());
@@ -190,9 +196,10 @@ public final class Generator {
         }
 
         /**
-         * Draws and takes so many steps, or fewer if the run ends.
+         * Draws and takes the given number of steps, or fewer if the run ends.
          *
-         * @param testsRejections whether the implementation must also show that it rejects what the specification does
+         * @param testsRejections whether the implementation must also show that it rejects the steps that the
+         *     specification rejects
          */
         public void take(LiveRun run, int steps, boolean testsRejections) {
             goals.forComparison(run.twin().comparison());
@@ -200,7 +207,8 @@ public final class Generator {
                 if (testsRejections) {
                     boolean inCall = run.machine().mms().any(mm -> mm.call() != null);
                     for (int i = 0; i < PROBES_PER_STEP; i++) {
-                        run.probe(probe(inCall));
+                        Op probedStep = probe(inCall);
+                        run.probe(probedStep);
                     }
                 }
                 run.take(testsRejections ? nextOrNearMiss(run.machine()) : next(run.machine()));
@@ -211,11 +219,13 @@ public final class Generator {
          * Draws the next step. If no enabled step is found, returns an arbitrary one, which may not even be allowed.
          */
         public Op next(Machine m) {
-            Op op = goalStepsLeft-- > 0 ? goal.next(m) : null;
+            boolean followsGoal = goalStepsLeft > 0;
+            goalStepsLeft--;
+            Op op = followsGoal ? goal.next(m) : null;
             if (op == null && random.oneIn(goalOneIn)) {
                 goal = goals.randomGoal(m);
-                goalStepsLeft =
-                        random.nextInt(MAX_GOAL_STEPS_PER_PAGE << m.bounds().order());
+                int folioPages = 1 << m.bounds().order();
+                goalStepsLeft = random.nextInt(MAX_GOAL_STEPS_PER_PAGE * folioPages);
                 op = goal.next(m);
             }
             if (op == null) {
@@ -231,7 +241,9 @@ public final class Generator {
             int[] remainingWeights = new int[weights.length];
             int total = 0;
             for (int i = 0; i < remainingWeights.length; i++) {
-                remainingWeights[i] = inCall || !tables.get(i).continuesCall() ? weights[i] : 0;
+                // A step that continues a call is always rejected while no process is in a call.
+                boolean canBeEnabled = inCall || !tables.get(i).continuesCall();
+                remainingWeights[i] = canBeEnabled ? weights[i] : 0;
                 total += remainingWeights[i];
             }
             boolean mayFail = random.oneIn(failsOneIn);
@@ -253,7 +265,10 @@ public final class Generator {
             return finishing == null ? fallback : finishing;
         }
 
-        /** Treats each weight as that many consecutive lottery tickets, and returns the index that holds this one. */
+        /**
+         * Treats each weight as that many consecutive lottery tickets, and returns the index that holds the given
+         * ticket.
+         */
         private static int indexOfTicket(int[] ticketCounts, int ticket) {
             int index = 0;
             int rest = ticket;
@@ -264,7 +279,10 @@ public final class Generator {
             return index;
         }
 
-        /** Thins out the enabled steps that close a race window, and those that change nothing. */
+        /**
+         * Decides whether to take an enabled step. A step that closes a race window, or that changes nothing, is taken
+         * only now and then.
+         */
         private boolean isWorthTaking(Op op, Machine m) {
             if (Weights.closesRaceWindow(op, m)) {
                 return random.oneIn(CLOSES_ONE_IN);
@@ -285,6 +303,7 @@ public final class Generator {
             Op best = anyStep();
             for (int i = random.nextInt(NEAR_MISS_SAMPLE); i > 0; i--) {
                 Op op = anyStep();
+                // guard() returns the reason for the rejection.
                 if (Weights.interest(op.guard(m)) > Weights.interest(best.guard(m))) {
                     best = op;
                 }
@@ -299,7 +318,7 @@ public final class Generator {
 
         /**
          * Draws a step to probe, enabled or not. If no process is in a call, a step that continues a call would test
-         * little, so its kind is drawn a second time.
+         * little, so the kind of operation is then drawn a second time.
          */
         Op probe(boolean inCall) {
             OpTable table = random.pick(tables);

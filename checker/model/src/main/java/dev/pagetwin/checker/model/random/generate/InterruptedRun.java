@@ -30,9 +30,9 @@ import java.util.function.Predicate;
  * A run that tries every way to interrupt one activity on one folio, as the model checker CHESS does with a bound of
  * one preemption. Random steps would hit such races only by luck.
  *
- * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted one is
- * the <em>victim</em>. The state between two of its steps is a <em>race window</em>. For each window and each other
- * activity there is one case:
+ * <p>An activity is a whole action of several steps, such as a swap-out: see {@link Activities}. The interrupted
+ * activity is the <em>victim</em>. The state between two of its steps is a <em>race window</em>. For each window and
+ * each other activity there is one case:
  *
  * <ol>
  *   <li>Take the steps from an empty machine to the start state.
@@ -42,8 +42,8 @@ import java.util.function.Predicate;
  *   <li>Read back and free everything, so that the next case can follow in the same run.
  * </ol>
  *
- * <p>The cases are planned with {@link Activities#follow}, which takes up to so many steps of an activity on the
- * specification alone, adds them to a list, and returns the state after them.
+ * <p>The cases are planned with {@link Activities#follow}, which runs an activity on the specification alone, up to a
+ * limit on its steps. It adds the steps to a list, and returns the state after them.
  *
  * @param situation the kind of folio and machine
  * @param start the state in which the victim begins
@@ -57,7 +57,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     private static final int EACH_STEP = 1;
     private static final int NEVER = Integer.MAX_VALUE;
 
-    /** A start state lies up to so many activities from a folio that was just written. */
+    /**
+     * A start state is built by writing to the folio, and then applying up to this many activities: its
+     * <em>history</em>.
+     */
     private static final int MAX_HISTORY_LENGTH = 3;
 
     /** The kinds that may be the second of two interruptions. They reuse or change what the first freed or mapped. */
@@ -76,11 +79,12 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
      *
      * <ol>
      *   <li>Swap faults on a private page, in each combination of tagging, neighbour and device.
-     *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are those of
-     *       the {@link Situation}, the folio's history, and the victim.
+     *   <li>Enough further runs that each pair of values occurs in some run (pairwise testing). The values are the
+     *       components of the {@link Situation}, the folio's history, and the victim.
      * </ol>
      */
     static List<InterruptedRun> all(Design design) {
+        // skipReason() is null if the design supports the machine.
         Predicate<Bounds> applies = bounds -> design.skipReason(bounds) == null;
         List<InterruptedRun> swapFaults = Situation.ofPrivatePages(applies).stream()
                 .filter(situation -> savesTags(design, situation))
@@ -96,23 +100,23 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
             candidates.addAll(runsIn(situation, design, historyLength));
         }
         List<InterruptedRun> runs = new ArrayList<>(swapFaults);
-        runs.addAll(Pairs.choose(
-                candidates,
-                run -> run.pairsFor(design).stream()
-                        .filter(pair -> !covered.contains(pair))
-                        .toList()));
+        runs.addAll(Pairs.choose(candidates, run -> run.pairsNotIn(covered, design)));
         return runs;
     }
 
     /**
      * Whether the design takes part in swap. A design that has only hooks for dynamic tag storage does not, and the
-     * folio's history in swap makes no difference to it. Such a design is recognised by its refusing the same machine
-     * without dynamic tag storage.
+     * folio's history in swap makes no difference to it. To detect that case, this method removes dynamic tag storage
+     * from the machine, and asks whether the design still supports it.
      */
     private static boolean savesTags(Design design, Situation situation) {
         return design.skipReason(situation.bounds().withRegions(List.of())) == null;
     }
 
+    /** The pairs of values that this run tests and that are not yet covered. */
+    private List<List<Object>> pairsNotIn(Set<List<Object>> covered, Design design) {
+        return pairsFor(design).stream().filter(pair -> !covered.contains(pair)).toList();
+    }
     /** Whether the victim is a fault on a page that was just swapped out. */
     boolean suspendsSwapFault() {
         return start.history().equals(List.of(Kind.SWAP_OUT)) && FAULTS.contains(victim.kind());
@@ -128,7 +132,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         for (Start start : situation.starts(preset.bounds(), activities, historyLength)) {
             Set<List<Op>> seenVictimSteps = new HashSet<>();
             for (Activity victim : activities.in(start.state())) {
-                // Page 0 of an activity belongs to the folio under test. Any other is its neighbour's.
+                // Page 0 of an activity belongs to the folio under test. Any other page belongs to the neighbouring
+                // folio.
                 if (victim.page() != 0 || duplicatesFirstProcess(victim, start.state())) {
                     continue;
                 }
@@ -144,9 +149,10 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * Whether a victim also gets two interruptions in a row. That triples the cases, so only the plainest situation
-     * gets them, and no design written in C, whose steps are slow. An asynchronous device adds race windows only to a
-     * swap-out, so its other victims need none.
+     * Whether a victim also gets two interruptions in a row. That triples the number of cases, so it needs three
+     * conditions. The situation is the simplest one ({@code isPlain}). The design is not written in C, where steps are
+     * slow. With an asynchronous device, the victim is a swap-out, because only a swap-out has more race windows than
+     * with a synchronous device.
      */
     private static boolean getsTwoInterruptions(Situation situation, Activity victim, Design design) {
         return situation.isPlain()
@@ -166,8 +172,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     }
 
     /**
-     * The pairs to cover for this design. If it changes core mm, each combination of history and victim must also meet
-     * each value that selects a code path there.
+     * The pairs to cover for this design. If the design changes core mm, each combination of history and victim must
+     * also be tested with each value of the situation that selects a code path in core mm.
      */
     private List<List<Object>> pairsFor(Design design) {
         List<List<Object>> pairs = pairs();
@@ -217,7 +223,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /**
      * The steps of each activity, or pair of activities, that changes the state in which the victim is suspended.
      *
-     * @param resumption the victim's next step. An activity that begins with it is no interruption, and is left out
+     * @param resumption the victim's next step. An activity that begins with this step only continues the victim, and
+     *     is left out
      */
     private Set<List<Op>> interruptions(Activities activities, Machine suspended, Op resumption) {
         Set<List<Op>> interruptions = new LinkedHashSet<>();
@@ -249,7 +256,8 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
     /** Takes the steps of each case. A step is skipped if the design's own choices have made it impossible. */
     @Override
     public void run(LiveRun run) {
-        // The cleanup puts ordinary data into those frames of idle tag storage that the situation names.
+        // Tag storage that holds no tags can hold ordinary data. The situation says in which frames the cleanup puts
+        // data.
         Cleanup cleanup = new Cleanup(run, new KernelGoals(preset.bounds(), run::allows) {
             @Override
             protected List<Integer> framesForData(int blockPages) {
@@ -258,8 +266,9 @@ record InterruptedRun(Preset preset, Situation situation, Start start, Activity 
         });
         int previousWindow = 0;
         for (Case interleaving : cases()) {
-            // Cases with the same window share the steps before it, so only the first compares the states after each of
-            // those. The cleanup reads all tags back, and compares only at its end.
+            // Comparing the states is costly. Cases with the same window share the steps before the window, so only the
+            // first of these cases compares after each shared step. The cleanup reads all tags back, and compares only
+            // at its end.
             boolean isNewWindow = interleaving.window() > previousWindow;
             run.compareEvery(isNewWindow ? EACH_STEP : NEVER);
             previousWindow = interleaving.window();

@@ -42,8 +42,8 @@ final class Neighbourhood {
         Bounds bounds = m.bounds();
         Neighbourhood near = new Neighbourhood(bounds);
         int block = bounds.contPtes();
-        int blockStart = centre.index() & -block;
-        int randomBlockStart = random.nextInt(bounds.vas()) & -block;
+        int blockStart = alignDown(centre.index(), block);
+        int randomBlockStart = alignDown(random.nextInt(bounds.vas()), block);
         for (int va :
                 List.of(centre.index(), blockStart, blockStart + block - 1, blockStart + block, randomBlockStart)) {
             near.add(m, Va.of(va % bounds.vas()));
@@ -51,10 +51,10 @@ final class Neighbourhood {
         for (int length : List.of(1, block, 2 * block, 1 + random.nextInt(2 * block))) {
             near.lengths.add(Math.min(length, bounds.vas()));
         }
-        int folioAlignmentMask = -(1 << bounds.order());
+        int folioPages = 1 << bounds.order();
         for (int i = 0; i < 2; i++) {
-            near.frames.add(Pfn.of(random.nextInt(bounds.pages()) & folioAlignmentMask));
-            near.slots.add(SlotId.of(random.nextInt(bounds.slots()) & folioAlignmentMask));
+            near.frames.add(Pfn.of(alignDown(random.nextInt(bounds.pages()), folioPages)));
+            near.slots.add(SlotId.of(alignDown(random.nextInt(bounds.slots()), folioPages)));
         }
         for (Region region : bounds.regions()) {
             near.frames.add(Pfn.of(region.tagStart() + random.nextInt(region.tagPages())));
@@ -62,6 +62,10 @@ final class Neighbourhood {
         return near;
     }
 
+    /** Rounds down to a multiple of {@code alignment}, a power of two. */
+    private static int alignDown(int value, int alignment) {
+        return value & -alignment;
+    }
     /** Adds an address, and the folio, swap slot and file offset that it maps in each process. */
     private void add(Machine m, Va va) {
         addresses.add(va);
@@ -85,11 +89,9 @@ final class Neighbourhood {
      * The values for an argument, in a new list. An argument of a type that is not collected here gets all its values.
      */
     List<@Nullable Object> valuesOf(OpKind.Arg arg) {
-        Set<? extends Object> near = arg.name().equals("len") || arg.name().equals("size")
-                ? lengths
-                : Map.<Class<?>, Set<? extends Object>>of(
-                                Va.class, addresses, Pfn.class, frames, SlotId.class, slots, Offset.class, offsets)
-                        .get(arg.type());
+        boolean isLength = arg.name().equals("len") || arg.name().equals("size");
+        Map<Class<?>, Set<? extends Object>> valuesByType = Map.of(Va.class, addresses, Pfn.class, frames, SlotId.class, slots, Offset.class, offsets);
+        Set<? extends Object> near = isLength ? lengths : valuesByType.get(arg.type());
         if (near == null) {
             return arg.domain(bounds);
         }

@@ -32,7 +32,7 @@ final class OpTable {
 
     private static final int MAX_CACHED = 4096;
 
-    /** A prime above every number of values, so that stepping by it visits each operation once. */
+    /** A prime above every number of values, so that stepping through the table by it visits each step once. */
     private static final long STRIDE = 1_000_003;
 
     private final OpKind kind;
@@ -72,6 +72,7 @@ final class OpTable {
         this.size = (int) product;
         this.hasContent = content;
         this.canFail = kind.args().stream().anyMatch(Weights::canInjectFailure);
+        // Only a step that continues a call can be rejected with NO_SUCH_CALL.
         this.continuesCall = kind.rejections().contains(Rejection.NO_SUCH_CALL);
         this.cache = new Op[size <= MAX_CACHED ? size : 0];
     }
@@ -109,13 +110,15 @@ final class OpTable {
     @Nullable
     Op enabled(Machine m, Predicate<Op> allowed, boolean mayFail, RandomNumbers random) {
         int firstValueCount = radices[0];
-        // A bit for each value of the first argument with which every step is known to be rejected.
+        // One bit for each value of the first argument. A set bit means that all steps with that value are rejected.
         long rejectedFirstValues = 0;
         int number = random.nextInt(size);
+        // The search also stops once every value of the first argument is known to be rejected.
         for (int tries = Math.min(size, MAX_TRIES);
                 tries > 0 && Long.bitCount(rejectedFirstValues) < firstValueCount;
                 tries--) {
             number = (int) ((number + STRIDE) % size);
+            // The bit for this step's first argument; 0 if that argument has too many values for a bit set.
             long firstValueBit = firstValueCount <= RejectionScope.MAX ? 1L << (number % firstValueCount) : 0;
             if ((rejectedFirstValues & firstValueBit) != 0) {
                 continue;
@@ -130,6 +133,7 @@ final class OpTable {
                 }
             } else if (firstArgumentRejections.contains(rejection)
                     && RejectionScope.of(kind, op).contains(rejection)) {
+                // The rejection is due to the first argument alone, so skip the other steps with the same value.
                 rejectedFirstValues |= firstValueBit;
             }
         }
@@ -165,6 +169,7 @@ final class OpTable {
         }
         List<@Nullable Object> arguments = new ArrayList<>(radices.length);
         for (int i = 0; i < radices.length; i++) {
+            // A radix of 1 means a content argument, or an argument with only one value.
             arguments.add(
                     radices[i] == 1
                             ? random.pick(values.get(i))

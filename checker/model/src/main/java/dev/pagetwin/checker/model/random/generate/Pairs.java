@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>Both methods are greedy: they keep adding the case that covers the most pairs that are not covered yet.
  */
 final class Pairs {
-    /** Each combination is the best of so many random ones. More gain little. */
+    /** Each row is the best of this many random rows. Trying more would gain little. */
     private static final int CANDIDATES = 200;
 
     /** The number of values of each dimension. */
@@ -56,13 +56,14 @@ final class Pairs {
         List<BitSet> uncovered = new ArrayList<>();
         for (T candidate : cases) {
             BitSet pairs = new BitSet();
-            pairsOf.apply(candidate)
-                    .forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
+            // Each distinct pair gets the next free number when it is first seen.
+            pairsOf.apply(candidate).forEach(pair -> pairs.set(pairNumbers.computeIfAbsent(pair, key -> pairNumbers.size())));
             uncovered.add(pairs);
         }
         List<T> chosen = new ArrayList<>();
         while (uncovered.stream().anyMatch(pairs -> !pairs.isEmpty())) {
-            int best = uncovered.indexOf(Collections.max(uncovered, Comparator.comparingInt(BitSet::cardinality)));
+            BitSet mostUncovered = Collections.max(uncovered, Comparator.comparingInt(BitSet::cardinality));
+            int best = uncovered.indexOf(mostUncovered);
             BitSet gained = (BitSet) uncovered.get(best).clone();
             uncovered.forEach(pairs -> pairs.andNot(gained));
             chosen.add(cases.get(best));
@@ -74,7 +75,9 @@ final class Pairs {
         for (int first = 0; first < sizes.length; first++) {
             for (int second = 0; second < first; second++) {
                 for (int values = 0; values < sizes[first] * sizes[second]; values++) {
-                    uncovered.set(pairNumber(first, values % sizes[first], second, values / sizes[first]));
+                    int firstValue = values % sizes[first];
+                    int secondValue = values / sizes[first];
+                    uncovered.set(pairNumber(first, firstValue, second, secondValue));
                 }
             }
         }
@@ -82,6 +85,7 @@ final class Pairs {
         while (!uncovered.isEmpty()) {
             int[] best = {};
             BitSet gained = new BitSet();
+            // Keep drawing past the limit until a row covers something new.
             for (int i = 0; i < CANDIDATES || gained.isEmpty(); i++) {
                 int[] row = Arrays.stream(sizes).map(random::nextInt).toArray();
                 BitSet newlyCovered = uncoveredIn(row);
@@ -109,6 +113,7 @@ final class Pairs {
 
     /** A unique number for a pair, which is two dimensions with a value of each. */
     private int pairNumber(int first, int firstValue, int second, int secondValue) {
+        // The four numbers are the digits of a mixed-radix number.
         return ((first * largestSize + firstValue) * sizes.length + second) * largestSize + secondValue;
     }
 }
