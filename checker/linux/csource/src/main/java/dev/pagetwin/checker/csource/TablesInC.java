@@ -254,7 +254,7 @@ final class TablesInC extends ContpteTables implements TableMemory.Entries {
 
     @Override
     public long get(int mm, @VpnNo int va) {
-        // canonical() converts a hardware PTE to the single encoding that the rest of the model expects.
+        // canonical() normalises the dirty bits, so that equivalent PTEs are equal.
         return PteCodec.canonical(get.call(mm, va));
     }
 

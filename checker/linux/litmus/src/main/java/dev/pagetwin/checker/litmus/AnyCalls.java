@@ -19,12 +19,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Lists the candidates for an {@code any} line of a litmus test. Such a line stands for an arbitrary call, and
- * {@link AnyExpander} makes a case for each candidate.
+ * Lists the candidates for an {@code any} line of a litmus test. An {@code any} line stands for an arbitrary call.
+ * {@link AnyExpander} makes one <em>case</em>, a concrete program, for each candidate.
  *
  * <p>A candidate is a <em>form</em> applied to a range of pages. A form is a type of call with interesting arguments,
- * such as {@code mprotect prot=ro}. The ranges are those that are mapped in any process, and those that the test's own
- * calls name.
+ * such as {@code mprotect prot=ro}. The ranges are the mapped ranges of every process, and the ranges that the test's
+ * own calls use.
  */
 public final class AnyCalls {
     /** The calls that do not act on the pages under test. */
@@ -37,7 +37,10 @@ public final class AnyCalls {
             CallType.MTE_REFUSAL,
             CallType.GUEST_REFUSAL);
 
-    /** The forms of each type of call for which other arguments than the defaults take another path in the kernel. */
+    /**
+     * The forms of some types of call. A type is listed if a non-default argument makes the kernel take a different
+     * path. All other types have just one form, with the default arguments.
+     */
     private static final Map<CallType, List<Call>> FORMS =
             Stream.of("""
                     mmap; mmap mte=yes
@@ -76,18 +79,19 @@ public final class AnyCalls {
         }
     }
 
-    /** The forms in which {@code any} makes a type of call, without their process and pages. */
+    /** The forms that {@code any} tries for a type of call. Their process and pages are not set yet. */
     public static List<Call> formsOf(CallType type) {
         return FORMS.getOrDefault(type, List.of(Call.of(type)));
     }
 
     /**
-     * The size that the test's address range needs so that {@code any} can move its first {@code pages} pages
-     * elsewhere: to an address that is aligned to the folio size, and to the unaligned one after it.
+     * Returns how many pages the test's address range needs, so that {@code any} can move the first {@code pages} pages
+     * elsewhere. There must be room for two destinations: an address that is aligned to the folio size, and the address
+     * one page later.
      */
     static int withRoomToMove(int pages, Call setup) {
         int folio = folioPages(setup);
-        int alignedDestination = (pages + folio - 1) / folio * folio;
+        int alignedDestination = (pages + folio - 1) / folio * folio; // rounded up to whole folios
         int roomToMisalign = folio > 1 ? 1 : 0;
         return alignedDestination + pages + roomToMisalign;
     }
@@ -101,7 +105,7 @@ public final class AnyCalls {
         return type == CallType.FILE_SYNC || (type.takes(Arg.OFF) && !type.takes(Arg.VA));
     }
 
-    /** A value that no call of the test names, so that a later read tells whose write it sees. */
+    /** A value that no call of the test uses. If a later read sees this value, the chosen call must have written it. */
     private static int unusedValue(Program written, Arg arg) {
         return IntStream.rangeClosed(1, arg.max())
                 .filter(value -> written.calls().stream().noneMatch(call -> call.get(arg) == value))
@@ -110,13 +114,13 @@ public final class AnyCalls {
     }
 
     /**
-     * The candidates whose effect the specification defines in a state. Even a test with {@code unchecked=yes} gets no
-     * others, since those may crash a kernel.
+     * Returns the candidates that are <em>defined</em> in this state, which means that the specification predicts their
+     * effect. Undefined calls may crash a kernel, so they are left out even in a test with {@code unchecked=yes}.
      */
     List<Call> definedIn(Memory memory) {
         Set<Call> calls = new LinkedHashSet<>();
         Set<Range> ranges = candidateRanges(memory);
-        // The child for a fork.
+        // The child for a fork. Call.with() ignores an argument that the type of call does not take.
         int unusedProcess = IntStream.range(1, Memory.PROCESSES)
                 .filter(mm -> !memory.alive(mm))
                 .findFirst()
@@ -174,7 +178,10 @@ public final class AnyCalls {
         return ranges;
     }
 
-    /** Returns a copy of the call for each stretch of mapped pages in each process, where it is defined there. */
+    /**
+     * Returns a copy of the call for each stretch of mapped pages in each process. Copies whose effect the
+     * specification does not define are left out.
+     */
     public static List<Call> onAllPages(Memory memory, Call call) {
         return mappedRanges(memory).stream()
                 .map(range -> applyTo(range, call))
@@ -187,8 +194,8 @@ public final class AnyCalls {
     }
 
     /**
-     * Up to two destinations for a call that moves pages: the first that keeps the pages' alignment within a folio, and
-     * the first that does not. An mremap goes only to a hole.
+     * Up to two destinations for a call that moves pages: the lowest address that keeps the pages' alignment within a
+     * folio, and the lowest address that changes it. An mremap goes only to a hole.
      */
     private static Collection<Integer> destinations(Memory memory, Call call) {
         Map<Boolean, Integer> byAlignment = new LinkedHashMap<>();

@@ -19,10 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Expands the {@code any} lines of a litmus test. A line {@code any N} stands for every sequence of up to N calls from
- * {@link AnyCalls}, and each such choice becomes a case of its own.
+ * {@link AnyCalls}, and each sequence gives a <em>case</em> of its own: one concrete program of the test.
  *
  * <p>A call is <em>defined</em> if the specification says what it does in the state before it. A <em>written</em> call
- * is one that the test's file has, and a <em>chosen</em> call is one that stands for {@code any}.
+ * comes from the test's file. A <em>chosen</em> call is inserted for an {@code any} line.
  *
  * <p>The expansion is a depth-first search over the lines of the file:
  *
@@ -59,6 +59,7 @@ final class AnyExpander {
         /** Returns this prefix with one more call, or null if the call is not defined here. */
         @Nullable
         Prefix then(Call call, boolean isChosen) {
+            // Predict the call's effect as if it raced with nothing.
             Memory after = new Step(call.with(Arg.RACE, 0)).predict(memory);
             return after == null
                     ? null
@@ -100,7 +101,7 @@ final class AnyExpander {
             expander.addLines(new Prefix(Memory.initial(testCase.program().setup()), List.of(), List.of(), List.of()));
             expanded.addAll(expander.cases);
         }
-        // Adjacent any lines reach one program in several ways.
+        // Remove duplicates, which arise because adjacent any lines can produce the same program in several ways.
         Set<Object> keys = new HashSet<>();
         expanded.removeIf(testCase -> !keys.add(testCase.key()));
         expanded.sort(
@@ -119,7 +120,8 @@ final class AnyExpander {
                 return;
             }
             Call call = written.program().calls().get(line);
-            // The chosen calls may have given this one a reason to fail, or taken the reason away.
+            // Recompute the error that this call is expected to return, because the chosen calls have changed the
+            // state.
             Call withError = prefix.memory.unchecked() ? call : Errors.expecting(prefix.memory, call);
             Prefix longer = prefix.then(withError, /* isChosen= */ false);
             if (longer != null) {
@@ -140,7 +142,8 @@ final class AnyExpander {
             return;
         }
         List<Call> calls = candidates.definedIn(prefix.memory);
-        if (cases.size() + Math.pow(calls.size(), maxCalls) > maxCases) {
+        double estimatedNewCases = Math.pow(calls.size(), maxCalls);
+        if (cases.size() + estimatedNewCases > maxCases) {
             throw word.unexpected("at most " + Phrases.count(MAX_CASES, "case") + " in all; "
                     + Phrases.count(calls.size(), "call") + " are defined here");
         }
@@ -153,35 +156,39 @@ final class AnyExpander {
     }
 
     /**
-     * Adds a complete program as a case. The length of each race is recomputed, since its lines may have become more or
-     * fewer calls. No case results if a race has lost a thread, or has calls that cannot race.
+     * Adds a complete program as a case. In the file, {@code race=N} means that the next N lines run in a second
+     * thread. These lines may have become more or fewer than N calls, so N is recomputed. No case results if a race has
+     * lost a thread, or has calls that cannot race.
      */
-    private void addCase(Prefix whole) {
-        List<Call> calls = new ArrayList<>(whole.calls);
+    private void addCase(Prefix complete) {
+        List<Call> calls = new ArrayList<>(complete.calls);
         // For each line: the index of its call in the program, or NO_CALL for an any line or a dropped call.
         List<Integer> places = new ArrayList<>();
         for (int line = 0; line < written.program().calls().size(); line++) {
-            boolean kept = !anyLines.containsKey(line) && whole.callsOf(line, line) == 1;
-            int place = whole.starts.get(line);
+            boolean kept = !anyLines.containsKey(line) && complete.callsOf(line, line) == 1;
+            int place = complete.starts.get(line);
             places.add(kept ? place : Program.NO_CALL);
             int racingLines = written.program().calls().get(line).get(Arg.RACE);
             if (racingLines > 0) {
-                int racingCalls = whole.callsOf(line + 1, line + racingLines);
+                int racingCalls = complete.callsOf(line + 1, line + racingLines);
                 if (!kept || racingCalls == 0 || racingCalls > Arg.RACE.max()) {
                     return;
                 }
                 calls.set(place, calls.get(place).with(Arg.RACE, racingCalls));
             }
         }
-        // The test cannot read all pages back itself, since it does not know where a chosen call has put them.
-        calls.addAll(AnyCalls.onAllPages(whole.memory, Call.of(CallType.READ)));
+        // End with reads of all mapped pages. The test's author cannot write these, because a chosen call may have
+        // moved the pages.
+        calls.addAll(AnyCalls.onAllPages(complete.memory, Call.of(CallType.READ)));
         Program program = new Program(written.program().setup(), calls);
-        // A race that the specification leaves open would run unchecked, which the user has not asked for.
+        // Drop a race whose result the specification cannot predict. It would run without checks, which the user has
+        // not asked for.
         if (!program.uses(Arg.RACE) || isAsDefinedAsWritten(program)) {
-            AnyChoice choice = new AnyChoice(whole.chosen, List.copyOf(places));
+            AnyChoice choice = new AnyChoice(complete.chosen, List.copyOf(places));
             cases.add(new Litmus.Case(
                     written.values(),
                     program,
+                    // The indexes of the calls with fail-nth=* and delay=* have shifted.
                     choice.placeOf(written.injected()),
                     choice.placeOf(written.preempted()),
                     written.facts().movedBy(choice),
@@ -199,6 +206,7 @@ final class AnyExpander {
         return isFullyDefined || hasUndefinedWrittenCalls();
     }
 
+    /** {@code defined()} drops the undefined calls of a program, so it changes the program only if there are some. */
     private boolean hasUndefinedWrittenCalls() {
         return !written.program().defined().equals(written.program());
     }

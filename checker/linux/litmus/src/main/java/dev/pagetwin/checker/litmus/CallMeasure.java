@@ -34,12 +34,16 @@ public enum CallMeasure {
             "faults, copies, tlbi, tlbi.local, tlbi.broadcast, instructions, vmstat.NAME, smaps.NAME, hugepages-SIZE.NAME";
 
     /**
-     * The accesses that are instructions of the process, whose faults are CPU aborts and so count as {@code faults}.
+     * The calls that have the measure {@code faults}. They are the process's own loads and stores, whose faults are CPU
+     * aborts.
      */
-    private static final Set<CallType> ABORTING =
+    private static final Set<CallType> CPU_ACCESSES =
             EnumSet.of(CallType.READ, CallType.LOAD, CallType.LDG, CallType.CHECKED_LOAD, CallType.STORE, CallType.STG);
 
-    /** The calls that have {@code copies}: they can break COW, and have no other way to give a page another frame. */
+    /**
+     * The calls that have the measure {@code copies}. If one of them changes a page's PFN, the only possible cause is
+     * copy-on-write.
+     */
     private static final Set<CallType> BREAKING_COW = EnumSet.of(
             CallType.STORE,
             CallType.STG,
@@ -60,7 +64,7 @@ public enum CallMeasure {
         this.names = Pattern.compile(names);
     }
 
-    /** The measure that a fact's name stands for, or null. */
+    /** The measure with this name, such as {@code vmstat.pgfault}, or null. */
     public static @Nullable CallMeasure named(String name) {
         for (CallMeasure measure : values()) {
             if (measure.names.matcher(name).matches()) {
@@ -77,6 +81,8 @@ public enum CallMeasure {
      * @param index the call's index in the program
      */
     void check(LitmusWord word, Program program, int index) {
+        // The call must not be part of a race. A call with race=N races with the N calls after it.
+        // word.expect(condition, text) throws "expected <text>" if the condition is false.
         for (int first = 0; first <= index; first++) {
             int racing = program.calls().get(first).get(Arg.RACE);
             word.expect(
@@ -85,13 +91,16 @@ public enum CallMeasure {
         }
         CallType type = program.calls().get(index).type();
         word.expect(
-                this != FAULTS || ABORTING.contains(type),
+                this != FAULTS || CPU_ACCESSES.contains(type),
                 "a load or store of the process; vmstat.pgfault counts the faults of " + type.text());
         word.expect(this != COPIES || BREAKING_COW.contains(type), "a call that can copy on write, such as store");
         word.expect(this != SMAPS || type != CallType.EXIT, "a call after which the process exists");
     }
 
-    /** Returns an outcome without its measures. Any patch may change those, so they do not count as behaviour. */
+    /**
+     * Returns an outcome without its measures. Any patch may change costs and counters, so they do not count as
+     * behaviour.
+     */
     static Answer removeFrom(Answer outcome) {
         List<Map<String, List<String>>> calls = new ArrayList<>();
         for (Map<String, List<String>> facts : outcome.calls()) {

@@ -120,15 +120,15 @@ final class CaseBuilder {
             pages = AnyCalls.withRoomToMove(pages, setup);
         }
         if (indexOfSweptCall(Arg.DELAY) != Program.NO_CALL) {
-            // On a kernel, a sweep of delays needs one more page, which it uses to drain the LRU batches.
+            // On a kernel, delay=* needs one more page, which is used to drain the per-CPU LRU batches.
             pages++;
         }
         return Math.min(pages, Arg.PAGES.max());
     }
 
     /**
-     * Checks the calls one after the other, as if there were no races. Returns the program, in which each call that
-     * must fail has got its expected error as {@link Arg#ERROR}.
+     * Checks the calls one after the other, as if there were no races. Returns the program. If a call must fail, its
+     * expected error is added to it as {@link Arg#ERROR}.
      */
     private Program checkInSequence(Call setup, List<Call> written) {
         Memory memory = Memory.initial(setup);
@@ -141,6 +141,7 @@ final class CaseBuilder {
             checkArguments(call, i, memory);
             boolean needsExpectedError = !memory.unchecked() && !call.has(Arg.ERROR);
             Call withError = needsExpectedError ? Errors.expecting(memory, call) : call;
+            // The predicted state after the call, or null if the call is undefined.
             Memory after = new Step(withError.with(Arg.RACE, 0)).predict(memory);
             if (after == null) {
                 Program upToHere = new Program(memory.setup(), checked).then(List.of(call));
@@ -152,7 +153,9 @@ final class CaseBuilder {
         return new Program(setup, checked);
     }
 
-    /** The process in which the placeholder of an {@code any} line runs. That is the first one that has not exited. */
+    /**
+     * The process in which the placeholder of an {@code any} line runs. It is the first process that has not exited.
+     */
     private int firstLiveProcess(Memory memory, int index) {
         return IntStream.range(0, Memory.PROCESSES)
                 .filter(memory::alive)
@@ -180,8 +183,9 @@ final class CaseBuilder {
     }
 
     /**
-     * Builds the error for a program whose last call is undefined. As a remedy, it suggests each single argument that
-     * would make the program defined: of that call, of an earlier one, or of the setup.
+     * Builds the error for a program whose last call is undefined. The error suggests remedies. A remedy is one changed
+     * argument that would make the program defined. That argument may belong to the last call, to an earlier call, or
+     * to the setup.
      */
     private BadInput undefinedCallError(LitmusWord line, Program written) {
         Program program = Variant.inSequence(written);
@@ -204,8 +208,8 @@ final class CaseBuilder {
     }
 
     /**
-     * Tries each named value of each argument of a call. Returns {@code name=value} for each argument that has a value
-     * with which the program is defined.
+     * Finds the arguments of a call that can make the program defined. It tries every named value of every argument,
+     * and returns the first working value of each argument as {@code name=value}.
      *
      * @param programWith puts an edited call into the program
      */
@@ -227,10 +231,11 @@ final class CaseBuilder {
     }
 
     private static boolean isFullyDefined(Program program) {
+        // defined() drops the calls that are undefined.
         return program.equals(program.defined());
     }
 
-    /** Checks that a real kernel can run each race. A step is one call, together with those that race with it. */
+    /** Checks that a real kernel can run each race. A step is one call, together with any calls that race with it. */
     private void checkRaces(Program program) {
         int first = 0;
         for (Step step : program.steps()) {
@@ -248,7 +253,8 @@ final class CaseBuilder {
                                 || (inSecondThread && program.setup().has(Arg.CPUS)),
                         "resume-flush= on a call of the second thread, after setup cpus=2");
             }
-            if (step.race() && Variant.runnable(program.first(end)) == null) {
+            boolean cannotRace = step.race() && Variant.runnable(program.first(end)) == null;
+            if (cannotRace) {
                 throw lineOf(first)
                         .unexpected("calls that can race: those of the second thread are in one process that exists,"
                                 + " and none exits, races, is killed, must fail or shares a setting with the first");
@@ -258,8 +264,8 @@ final class CaseBuilder {
     }
 
     /**
-     * The index of the call in which an argument is {@code *}, or {@link Program#NO_CALL}. Such an argument is swept:
-     * the case runs with many values of it.
+     * The index of the call in which an argument is {@code *}, or {@link Program#NO_CALL}. An argument of {@code *} is
+     * <em>swept</em>: the case runs many times, each time with another value.
      */
     private int indexOfSweptCall(Arg arg) {
         int found = Program.NO_CALL;
@@ -276,7 +282,7 @@ final class CaseBuilder {
         return found;
     }
 
-    /** Parses a call word by word, so that a mistake has its column. */
+    /** Parses a call word by word, so that an error message can point to the wrong word. */
     private Call parseCall(List<LitmusWord> words) {
         String name = withVariablesReplaced(words.get(0));
         if (!CALL_NAMES.contains(name)) {
@@ -287,10 +293,12 @@ final class CaseBuilder {
             String argument = word.parse(() -> withComputedSize(withVariablesReplaced(word)));
             // A swept argument is parsed as 1. Each run sets its real value.
             text.append(" " + argument.replaceFirst("^(delay|fail-nth)=\\*$", "$1=1"));
+            // Parse the text so far, only to check it. word.parse reports an error at this word.
             word.parse(() -> Call.parse(text.toString()));
         }
         Call call = Call.parse(text.toString());
-        // By default observe reports only three pages. A claim needs every page, and perhaps its folio order.
+        // By default observe reports only three pages. A test's assertions need every page, and perhaps its folio
+        // order.
         boolean wouldSample = call.type() == CallType.OBSERVE && !call.has(Arg.VIEW);
         return wouldSample ? call.with(Arg.VIEW, "each") : call;
     }

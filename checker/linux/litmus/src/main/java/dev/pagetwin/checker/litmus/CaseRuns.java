@@ -15,12 +15,14 @@ public final class CaseRuns {
     /**
      * The runs that have one outcome.
      *
-     * @param variant how the first of them was run
-     * @param program the program of the first of them
-     * @param release the only release for which the model has the outcome, such as {@code 6.12}; otherwise empty
+     * @param variant how the first of these runs was made, for example with which delay
+     * @param program the program of the first of these runs
+     * @param release empty, unless the model has the outcome only when it follows one Linux release. Then it is that
+     *     release, such as {@code 6.12}
      */
     public record Tally(Variant variant, Program program, long count, String release) {
         private Tally plus(Tally later) {
+            // An outcome that two different releases have is no longer specific to a release.
             return new Tally(variant, program, count + later.count, release.equals(later.release) ? release : "");
         }
 
@@ -32,21 +34,23 @@ public final class CaseRuns {
 
     private final Map<Answer, Tally> tallies = new LinkedHashMap<>();
 
-    private long failed;
-    private String failure = "";
+    private long failedRuns;
+    private String failureReason = "";
     private boolean incomplete;
 
-    /** Adds {@code count} runs that have one outcome. {@code program} is the first of them. */
+    /** Adds {@code count} runs that have one outcome. {@code program} is the program of the first run. */
     public void add(Variant variant, Program program, Answer outcome, long count) {
 
-        add(outcome, new Tally(variant, program, count, ""));
+        add(outcome, new Tally(variant, program, count, /* release= */ ""));
     }
 
     public void add(Answer outcome, Tally runs) {
         tallies.merge(outcome, runs, Tally::plus);
     }
 
-    /** The only release on which the model has an outcome. Empty if all releases have it, or no run has. */
+    /**
+     * The only release on which the model has an outcome. Empty if all releases have the outcome, or if no run had it.
+     */
     String releaseOf(Answer outcome) {
         Tally tally = tallies.get(outcome);
         return tally == null ? "" : tally.release;
@@ -55,7 +59,7 @@ public final class CaseRuns {
     /** The outcomes that a release can have. */
     List<Answer> outcomesOn(String release) {
         return outcomes().stream()
-                .filter(outcome -> List.of("", release).contains(releaseOf(outcome)))
+                .filter(outcome -> releaseOf(outcome).isEmpty() || releaseOf(outcome).equals(release))
                 .toList();
     }
 
@@ -65,23 +69,26 @@ public final class CaseRuns {
      * @param reason shown in the table. It is empty for a kernel, since a kernel's failure may be a security bug
      */
     public void addFailures(String reason, long count) {
-        failure = reason;
-        failed += count;
+        failureReason = reason;
+        failedRuns += count;
     }
 
     String failure() {
-        return failure;
+        return failureReason;
     }
 
     public boolean hasRun() {
-        return !tallies.isEmpty() || failed > 0 || incomplete;
+        return !tallies.isEmpty() || failedRuns > 0 || incomplete;
     }
 
-    /** These runs without some facts. Outcomes that differed only in those become one. */
+    /**
+     * Returns a copy with some facts (named values such as a call's result) removed from each outcome. Outcomes that
+     * differed only in these facts are merged.
+     */
     CaseRuns without(Set<Fact> facts) {
         CaseRuns narrowed = new CaseRuns();
         tallies.forEach((outcome, tally) -> narrowed.add(outcome.without(facts), tally));
-        narrowed.addFailures(failure, failed);
+        narrowed.addFailures(failureReason, failedRuns);
         narrowed.incomplete = incomplete;
         return narrowed;
     }
@@ -104,7 +111,7 @@ public final class CaseRuns {
         return List.copyOf(tallies.keySet());
     }
 
-    /** The outcomes without their measures. */
+    /** The distinct outcomes without their measures, which are costs and counters ({@link CallMeasure}). */
     public List<Answer> behaviours() {
         return tallies.keySet().stream().map(CallMeasure::removeFrom).distinct().toList();
     }
@@ -121,6 +128,6 @@ public final class CaseRuns {
 
     /** How many runs have failed a check. */
     public long failed() {
-        return failed;
+        return failedRuns;
     }
 }

@@ -17,12 +17,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * cases where the variable {@code n} is 1, call 5 must show the tag 3 and no contiguous bit.
  *
  * <p>{@code require} is the {@link Kind}, {@code n=1} is a limit, and the other two words are {@link Term}s.
- * {@link ClaimCheck} checks a claim against all cases of a test.
+ * {@link ClaimCheck} checks a claim against all cases of a test. A <em>case</em> is the test's program for one value of
+ * each variable. A <em>fact</em> is something that a call shows, such as {@code 5:tag}, and an <em>outcome</em> has the
+ * facts of one run.
  *
  * @param line the claim's line in the file, from 1
  * @param text the line as it was written
  * @param limits for each variable that the claim names, the values to which it is limited
- * @param terms an outcome matches if all of these do
+ * @param terms an outcome matches the claim if it matches all of the terms
  */
 public record Claim(int line, String text, Kind kind, Map<String, List<String>> limits, List<Term> terms) {
     /** What must be true of the outcomes of each case. */
@@ -87,8 +89,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
     }
 
     /**
-     * One comparison of a fact, such as {@code 5:tag=1,2}. It holds if the fact has the relation to one of the values
-     * or, if {@code negated}, to none of them.
+     * One comparison of a fact, such as {@code 5:tag=1,2}. The term holds if the comparison is true for at least one of
+     * the values. A {@code negated} term holds if it is true for none of them.
      *
      * @param values the values to compare with. They may depend on variables, so they are keyed by each case's
      *     assignment of the variables
@@ -113,7 +115,8 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
             Fact compared = other;
             String seen = fact.valueIn(outcome, page);
             List<String> wanted = compared == null ? valuesFor(testCase) : List.of(compared.valueIn(outcome, page));
-            return wanted.stream().anyMatch(value -> relation.holds(seen, value)) != negated;
+            boolean matchesAValue = wanted.stream().anyMatch(value -> relation.holds(seen, value));
+            return negated ? !matchesAValue : matchesAValue;
         }
     }
 
@@ -129,7 +132,7 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
 
     /**
      * Whether the claim applies to a case: the case is within the claim's limits, and makes each call that the claim
-     * names. After some choices of {@code any}, a call is dropped.
+     * names. A case may lack a call, because a call that was chosen for an {@code any} line has made it impossible.
      */
     public boolean covers(Litmus.Case testCase) {
         return testCase.isWithin(limits)
@@ -151,7 +154,10 @@ public record Claim(int line, String text, Kind kind, Map<String, List<String>> 
         return byCall.values().stream().allMatch(callTerms -> matchTogether(callTerms, testCase, outcome));
     }
 
-    /** The terms about one call have to match on the same page. */
+    /**
+     * Whether the terms about one call all match on the same page. For {@code require} and {@code assume} that must be
+     * true of every page. For the other kinds, one page is enough.
+     */
     private boolean matchTogether(List<Term> callTerms, Litmus.Case testCase, Answer outcome) {
         int pages = 0;
         for (Term term : callTerms) {

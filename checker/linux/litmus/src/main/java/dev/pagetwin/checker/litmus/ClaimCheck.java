@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in the
  * calls chosen for such lines. An {@code exists} claim needs just one <em>witness</em> in each family: a case with a
- * run that matches it. The cases that no witness has settled are <em>open</em>.
+ * run that matches it. A case is <em>open</em>, and must still be judged, unless its family has a witness.
  *
  * @param namesCases whether a message says for which values the claim does not hold
  */
@@ -30,8 +30,8 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     /**
      * Returns the claims of a table's test that do not hold, or cannot be judged.
      *
-     * @param namesCases false for a test with a possible security bug, since naming the other cases would give its case
-     *     away
+     * @param namesCases false for a test with a possible security bug, since a list of the other cases would reveal
+     *     which case has the bug
      */
     public static List<UnmetClaim> unmetIn(OutcomeTable<?> table, boolean namesCases) {
         List<UnmetClaim> unmet = new ArrayList<>();
@@ -58,7 +58,8 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * Returns null if the claim holds. It must not be broken, its facts must be known, and all runs must be complete.
+     * Returns why the claim is not met, or null if it holds. It holds if no case breaks it, all its facts are known,
+     * and all runs are complete.
      */
     private @Nullable UnmetClaim check(Column tested, @Nullable Column base) {
         if (coveredCases().isEmpty()) {
@@ -104,15 +105,15 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * The result for broken cases when there is no base. An {@code exists} is not certain to be broken in a family in
-     * which some choices of {@code any} could not run, since one of those may be its witness.
+     * The result for broken cases when there is no base. For an {@code exists} claim, a family is not certainly broken
+     * if some of its cases could not run. One of the skipped cases might have been the witness.
      */
     private UnmetClaim judgeWithoutBase(List<Litmus.Case> broken, Column tested) {
         List<Litmus.Case> certainlyBroken = broken.stream()
                 .filter(testCase -> !mayHaveSkippedWitness(testCase))
                 .toList();
         return certainlyBroken.isEmpty()
-                ? notHolding(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", null)
+                ? notHolding(Cause.WITNESS_LEFT_OUT, broken, " after the calls that can run here", /* run= */ null)
                 : brokenIn(certainlyBroken, tested, releaseRemark(certainlyBroken, tested));
     }
 
@@ -121,7 +122,10 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return claim.kind() == Claim.Kind.EXISTS && test.partial().contains(testCase.values());
     }
 
-    /** A remark for the message if the model breaks the claim only as one release of Linux. Otherwise empty. */
+    /**
+     * The model can imitate several releases of Linux. If it breaks the claim as one release but not as another,
+     * returns a remark that says so. Otherwise returns an empty string.
+     */
     private String releaseRemark(List<Litmus.Case> broken, Column tested) {
         List<String> releasesThatHold = new ArrayList<>(tested.releases());
         for (Litmus.Case testCase : broken) {
@@ -143,15 +147,15 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         List<Litmus.Case> onlyWithPatch = new ArrayList<>(broken);
         onlyWithPatch.removeAll(Set.copyOf(breakingCases(base)));
         if (onlyWithPatch.isEmpty()) {
-            return notHolding(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", null);
+            return notHolding(Cause.BROKEN_ON_BASE_TOO, broken, "; nor does it on the base", /* run= */ null);
         }
         boolean holdsOnBase = onlyWithPatch.stream().allMatch(testCase -> isShownToHold(testCase, base));
         return brokenIn(onlyWithPatch, tested, holdsOnBase ? "; it does on the base" : "");
     }
 
     /**
-     * The result for cases that count against the tested kernel. It includes the first run that breaks the claim, if a
-     * single run can.
+     * The result for cases that count against the tested kernel. If a single run is enough to break the claim, the
+     * result includes the first such run.
      */
     private UnmetClaim brokenIn(List<Litmus.Case> cases, Column tested, String remark) {
         Litmus.Case first = cases.get(0);
@@ -162,12 +166,12 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 return notHolding(Cause.BROKEN, cases, remark, breakingRun(first, runs.getValue()));
             }
         }
-        return notHolding(Cause.BROKEN, cases, remark, null);
+        return notHolding(Cause.BROKEN, cases, remark, /* run= */ null);
     }
 
     /**
-     * Describes a run that breaks the claim. It counts as failing at the last call that the claim names, whose number
-     * in the run's program may differ from that in the file.
+     * Describes a run that breaks the claim. The run is reported as failing at the last call that the claim names. That
+     * call's number is translated twice: from the file to the case, and from the case to the run's program.
      */
     private BreakingRun breakingRun(Litmus.Case testCase, CaseRuns.Tally run) {
         List<Integer> numbersInRun = run.variant().numbers();
@@ -176,11 +180,11 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
                 .mapToInt(numbersInRun::get)
                 .max()
                 .orElse(0);
-        return new BreakingRun(
-                run.program(), lastCall, Math.max(0, run.variant().preempted()));
+        int preemptedCall = Math.max(0, run.variant().preempted()); // 0 if no call is preempted
+        return new BreakingRun(run.program(), lastCall, preemptedCall);
     }
 
-    /** Whether all runs of a case are complete, know the claim's facts, and bear the claim out. */
+    /** Whether all runs of a case are complete, know the claim's facts, and satisfy the claim. */
     private boolean isShownToHold(Litmus.Case testCase, Column column) {
         List<Answer> outcomes = column.runsOf(testCase).outcomes();
         return column.isComplete(testCase) && claim.isKnownIn(outcomes) && claim.holds(testCase, outcomes);
@@ -198,7 +202,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
 
     /** The result for a claim about which the runs say too little. */
     private UnmetClaim unjudged(Cause cause, String message) {
-        return new UnmetClaim(test, claim, cause, message, null);
+        return new UnmetClaim(test, claim, cause, message, /* run= */ null);
     }
 
     private List<Litmus.Case> coveredCases() {
@@ -206,8 +210,9 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * Whether one witness settles the claim for its whole family. That holds for {@code exists}. With {@code any} it
-     * also holds for {@code assume}, which then only selects the choices of interest.
+     * Whether one witness settles the claim for its whole family. This is true of {@code exists}. In a test with
+     * {@code any}, it is also true of {@code assume}: the assumption just selects the interesting cases, so one case
+     * that meets it is enough.
      */
     private boolean needsOneWitness() {
         return claim.kind() == Claim.Kind.EXISTS || (claim.kind() == Claim.Kind.ASSUME && test.hasAny());
@@ -239,8 +244,8 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
     }
 
     /**
-     * Describes the run with the fewest calls that bears out an {@code exists}. Null for another claim, or if there is
-     * no such run.
+     * Describes the run with the fewest calls that satisfies an {@code exists} claim. Null for another claim, or if
+     * there is no such run.
      */
     private @Nullable String shortestWitness(Column column) {
         if (claim.kind() != Claim.Kind.EXISTS) {
@@ -298,7 +303,7 @@ public record ClaimCheck(Litmus test, Claim claim, boolean namesCases) {
         return claim.kind() == Claim.Kind.ASSUME || meetsAssumptions(testCase, outcomes);
     }
 
-    /** Whether the outcomes of a case bear out each {@code assume} line that applies to its values. */
+    /** Whether the outcomes of a case satisfy each {@code assume} line that applies to its values. */
     private boolean meetsAssumptions(Litmus.Case testCase, List<Answer> outcomes) {
         return test.claims().stream()
                 .filter(other -> other.kind() == Claim.Kind.ASSUME && testCase.isWithin(other.limits()))

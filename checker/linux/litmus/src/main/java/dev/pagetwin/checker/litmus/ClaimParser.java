@@ -51,6 +51,7 @@ record ClaimParser(
                 addLimit(word, limits);
             }
         }
+        // word.expect(condition, text) throws "expected <text>" at a word. Here, that word is the end of the line.
         LitmusWord.at(words, words.size()).expect(!termWords.isEmpty(), "CALL:FACT such as 5:tag=1");
 
         List<Litmus.Case> covered =
@@ -71,7 +72,8 @@ record ClaimParser(
         }
         List<String> chosen = new ArrayList<>();
         for (String value : word.parse(() -> Ranges.expand(sizes.withNumericRanges(sides[1])))) {
-            // A range in the for line was expanded to numbers, so a size such as cont may have to match as a number.
+            // After "for n in 1..cont", the declared values are plain numbers. So to match the limit "n=cont", cont has
+            // to be converted to a number too.
             String spelling = declared.contains(value) ? value : word.parse(() -> sizes.pages(value));
             word.expect(declared.contains(spelling), "values among " + Ranges.text(declared));
             chosen.add(spelling);
@@ -101,7 +103,7 @@ record ClaimParser(
         // A bare fact, such as 5:cont, means 5:cont=yes.
         String operand = Objects.requireNonNullElse(parts.group("values"), Answer.YES);
         if (operand.contains(":")) {
-            return new Claim.Term(fact, negated, relation, Map.of(), comparedFact(word, fact, operand, covered));
+            return new Claim.Term(fact, negated, relation, /* values= */ Map.of(), comparedFact(word, fact, operand, covered));
         }
         // Many cases give the same text, which is parsed only once.
         Map<String, List<String>> valuesByText = new HashMap<>();
@@ -112,7 +114,7 @@ record ClaimParser(
             List<String> values = valuesByText.computeIfAbsent(text, absent -> parseValues(word, fact, relation, text));
             byCase.put(testCase.values(), values);
         }
-        return new Claim.Term(fact, negated, relation, byCase, null);
+        return new Claim.Term(fact, negated, relation, byCase, /* other= */ null);
     }
 
     private static String withVariablesReplaced(LitmusWord word, String operand, Litmus.Case testCase) {
@@ -127,6 +129,7 @@ record ClaimParser(
 
     /** Parses the right side of a term, such as {@code 1,3..5} or {@code cont}, and checks that it suits the fact. */
     private List<String> parseValues(LitmusWord word, Fact fact, Claim.Relation relation, String operand) {
+        // Turn sizes such as cont into numbers (an order or a count of pages), and then expand the ranges.
         List<String> values = word.parse(() ->
                 Ranges.expand(Sizes.mapValues(operand, fact.type() == Fact.Type.ORDER ? sizes::order : sizes::pages)));
         if (relation == Claim.Relation.EQUAL) {
@@ -178,6 +181,7 @@ record ClaimParser(
                 shown.contains(fact.name()),
                 "a fact of " + call.type().text() + ": " + String.join(", ", shown) + "; or a measure: "
                         + CallMeasure.NAMES);
+        // Some calls are retried after an injected allocation failure, and then have no single result to check.
         if (fact.type() == Fact.Type.RESULT && Variant.repeats(program, call)) {
             String onKernels =
                     Variant.repeats(program.unchecked(), call) ? "" : " (on a kernel, not with setup unchecked=yes)";

@@ -16,7 +16,7 @@ import java.util.Set;
  * @param call the index of the call, from 0
  */
 public record Fact(int call, String name) {
-    /** The values that a fact can have. */
+    /** The values that a fact can have. Each constant gives the possible values, and then the usual value. */
     enum Type {
         RESULT("0.." + Arg.PAGES.max(), "0"),
         SIGNAL(String.join(",", Answer.SIGNALS), Answer.SIGNALS.get(Observation.Fault.NONE.ordinal())),
@@ -57,7 +57,7 @@ public record Fact(int call, String name) {
         }
     }
 
-    /** All facts that occur in the outcomes. Those of one call are in the order in which it shows them. */
+    /** All facts that occur in the outcomes. The facts of a call keep their order. */
     public static Set<Fact> of(Collection<Answer> outcomes) {
         Set<Fact> facts = new LinkedHashSet<>();
         for (Answer outcome : outcomes) {
@@ -109,6 +109,7 @@ public record Fact(int call, String name) {
     /** The value for one page or granule. A single value stands for all. */
     String valueIn(Answer outcome, int page) {
         List<String> values = valuesIn(outcome);
+        // The remainder makes a single value, or any shorter list, repeat.
         return values.get(page % values.size());
     }
 

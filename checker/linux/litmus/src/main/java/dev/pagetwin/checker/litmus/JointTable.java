@@ -19,8 +19,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * A table with the outcomes of one litmus test on several designs and kernels side by side, one column for each. Unlike
- * in an {@link OutcomeTable}, no column is the base of another, and their page sizes may differ.
+ * A table with the outcomes of one litmus test on several designs and kernels side by side, one column for each. An
+ * {@link OutcomeTable} compares a patched kernel with the unpatched kernel. Here the columns are independent, and their
+ * page sizes may differ.
  *
  * <p>A <em>case</em> is the test's program for one value of each variable. The <em>outcome</em> ({@link Answer}) of a
  * run consists of <em>facts</em>, such as a call's result or a tag that was read. Each row counts the runs with one
@@ -43,7 +44,7 @@ public final class JointTable {
     /**
      * For each case, by its key: the outcomes that are gaps, each with the facts in which it differs from the model.
      */
-    private final Map<Object, Map<Answer, Set<Fact>>> gaps = new HashMap<>();
+    private final Map<Object, Map<Answer, Set<Fact>>> gapsByCase = new HashMap<>();
 
     /** Adds a column. Designs come before kernels. */
     public void add(String heading, OutcomeTable<?> table) {
@@ -56,10 +57,11 @@ public final class JointTable {
     }
 
     /**
-     * Finds the gaps. Call it when the kernels' columns have been added, and before those of the designs.
+     * Finds the gaps. Call this after adding the kernels' columns, and before adding the designs' columns.
      *
-     * @param pageSize the model's page size. Kernels with another one are not compared
-     * @param allowed all outcomes of a case on the reference, for a release; empty if those are not known
+     * @param pageSize the model's page size. Kernels with another page size are not compared
+     * @param allowed given a case and a Linux release, returns every outcome that the reference design allows. The list
+     *     is empty if these outcomes are not known
      */
     public void markGaps(int pageSize, BiFunction<Litmus.Case, String, List<Answer>> allowed) {
         for (HeadedColumn column : columns) {
@@ -73,7 +75,7 @@ public final class JointTable {
                 for (Answer outcome : kernel.runsOf(testCase).outcomes()) {
                     Set<Fact> differences = outcome.differencesFromClosest(allowedOutcomes);
                     if (!differences.isEmpty()) {
-                        gaps.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
+                        gapsByCase.computeIfAbsent(testCase.key(), key -> new LinkedHashMap<>())
                                 .put(outcome, differences);
                     }
                 }
@@ -83,11 +85,11 @@ public final class JointTable {
 
     /** Whether a kernel has shown an outcome of a case that the reference forbids. */
     public boolean hasGap(Litmus.Case testCase) {
-        return gaps.containsKey(testCase.key());
+        return gapsByCase.containsKey(testCase.key());
     }
 
     public boolean hasGaps() {
-        return !gaps.isEmpty();
+        return !gapsByCase.isEmpty();
     }
 
     /** Says in how many cases the columns have different outcomes. */
@@ -106,8 +108,8 @@ public final class JointTable {
         if (compared.size() < cases.size()) {
             parts.add(Phrases.count(cases.size() - compared.size(), "case") + " not compared");
         }
-        if (!gaps.isEmpty()) {
-            parts.add(OutcomeTable.Side.GAP.text + " shows in " + Phrases.count(gaps.size(), "case"));
+        if (!gapsByCase.isEmpty()) {
+            parts.add(OutcomeTable.Side.GAP.text + " shows in " + Phrases.count(gapsByCase.size(), "case"));
         }
         return parts.toString();
     }
@@ -156,13 +158,13 @@ public final class JointTable {
     /** All facts in which a gap differs from the model, sorted by call and name. */
     private Set<Fact> gapFacts() {
         Set<Fact> facts = new TreeSet<>(Comparator.comparingInt(Fact::call).thenComparing(Fact::name));
-        gaps.values().forEach(ofCase -> ofCase.values().forEach(facts::addAll));
+        gapsByCase.values().forEach(ofCase -> ofCase.values().forEach(facts::addAll));
         return facts;
     }
 
     /** The remark that a row of the table gets. */
     private OutcomeTable.Side remarkFor(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
-        boolean isGap = gaps.getOrDefault(testCase.key(), Map.of()).keySet().stream()
+        boolean isGap = gapsByCase.getOrDefault(testCase.key(), Map.of()).keySet().stream()
                 .anyMatch(gap -> gap.without(hidden).equals(shown));
         if (isGap) {
             return OutcomeTable.Side.GAP;
@@ -173,8 +175,9 @@ public final class JointTable {
     }
 
     /**
-     * Whether an outcome has unknown facts, and a column that lacks it has an outcome that agrees in all known facts.
-     * The row then has a count of 0 in that column, but is not a difference.
+     * Whether an outcome differs from another column only by unknown facts. For example, a kernel shows
+     * {@code tag=1 young=yes}, and the model shows {@code tag=1 young=unknown}. The model's row then has a count of 0
+     * in the kernel's column, although the two do not really differ.
      */
     private boolean isPartlyKnownMatch(Litmus.Case testCase, Answer shown, Set<Fact> hidden) {
         if (testCase.writtenFacts().stream().noneMatch(fact -> fact.isUnknownIn(List.of(shown)))) {
@@ -190,8 +193,9 @@ public final class JointTable {
     }
 
     /**
-     * The facts to leave out of a table that has a design: those that only some outcomes of a case know, and that would
-     * split its rows for no reason. The facts that the test names are never hidden, nor are those of a gap.
+     * The facts to leave out of a table that has a design. A fact is hidden if only some outcomes of a case know it,
+     * because it would split rows for no reason. A fact is never hidden if the test names it, or if a gap differs in
+     * it.
      */
     private Set<Fact> hiddenFacts(Litmus test) {
         if (!hasDesign()) {
@@ -218,8 +222,8 @@ public final class JointTable {
     }
 
     /**
-     * Whether every column has a complete answer for a case. A design's failure counts as an answer. A kernel's does
-     * not, since it may have ended the case's runs early.
+     * Whether every column has a complete answer for a case. A design's failure counts as an answer. A kernel's failure
+     * does not, since it may have ended the case's runs early.
      */
     private boolean isAnsweredByAll(Litmus.Case testCase) {
         for (HeadedColumn headed : columns) {
@@ -261,8 +265,8 @@ public final class JointTable {
     }
 
     /**
-     * The outcomes of {@code column} that are compared with {@code other}. If {@code other} is a kernel whose release
-     * the model follows, only the outcomes of that release count.
+     * The outcomes of {@code column} that are compared with {@code other}. The model can imitate several Linux
+     * releases. If {@code other} is a kernel of one of these releases, only the outcomes for that release count.
      */
     private static List<Answer> comparableOutcomes(Litmus.Case testCase, Column column, Column other) {
         String release = other.releases().get(0);

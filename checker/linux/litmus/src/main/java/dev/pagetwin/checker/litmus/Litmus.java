@@ -48,7 +48,7 @@ import java.util.stream.Collectors;
  * @param calls the text of each call, with its variables
  * @param cases one for each combination of the variables' values, and each choice of {@code any}
  * @param claims the lines {@code require}, {@code forbid}, {@code exists} and {@code assume}
- * @param partial the families in which some choice of {@code any} cannot run, each given by the values of its variables
+ * @param partial the families of which only some cases can run. A family is identified by the values of its variables
  */
 public record Litmus(
         String name,
@@ -75,7 +75,7 @@ public record Litmus(
      *     {@link Program#NO_CALL}
      * @param preempted the index of the call with {@code delay=*}, which is preempted at each point in turn; or
      *     {@link Program#NO_CALL}
-     * @param facts the facts that the test asks for
+     * @param facts the values that the test asks to see, such as a call's result or the tag that it reads
      * @param choice the calls that stand for the {@code any} lines
      */
     public record Case(
@@ -97,6 +97,7 @@ public record Litmus(
             if (choice.places().isEmpty()) {
                 return program;
             }
+            // places() has the index in the program of each call of the file, or NO_CALL if the call is not there.
             long writtenCalls = choice.places().stream()
                     .filter(place -> place != Program.NO_CALL)
                     .count();
@@ -130,14 +131,14 @@ public record Litmus(
         }
 
         /**
-         * Whether the case can be compared between two kernels. That is not so with a fixed delay or a fixed
-         * {@code fail-nth}, which hit another place in each build.
+         * Whether the case can be compared between two kernels. A case with a fixed delay or a fixed {@code fail-nth}
+         * cannot be, because the same number hits a different place in each build.
          */
         public boolean comparable() {
             for (int i = 0; i < program.calls().size(); i++) {
                 Call call = program.calls().get(i);
                 boolean fixedFailure = call.has(Arg.FAIL_NTH) && i != injected;
-                // A race or a kill happens after a delay. That delay is fixed unless it is swept.
+                // A race or a kill happens after a delay. That delay is fixed, unless the call has delay=*.
                 boolean interrupted = (call.has(Arg.RACE) || call.has(Arg.KILL)) && call.type() != CallType.SLEEP;
                 boolean fixedDelay = (interrupted && i != preempted) || call.has(Arg.RESUME);
                 if (fixedFailure || fixedDelay) {
@@ -185,9 +186,11 @@ public record Litmus(
         return new Litmus(name, text, pageSize, question, labels, calls, kept, claims, partial);
     }
 
-    /** This test with the cases that can run. {@code leftOut} has the values of the others. */
+    /**
+     * This test with the cases that can run. {@code leftOut} has the variables' values of the cases that cannot run.
+     */
     Litmus withRunnableCases(List<Case> runnable, Set<Map<String, String>> leftOut) {
-        // A family is partial if it has both a case that runs and one that was left out.
+        // A family is partial if some of its cases run and some were left out.
         Set<Map<String, String>> partialFamilies =
                 runnable.stream().map(Case::values).filter(leftOut::contains).collect(Collectors.toSet());
         return new Litmus(name, text, pageSize, question, labels, calls, runnable, claims, partialFamilies);
@@ -243,7 +246,7 @@ public record Litmus(
         if (!hasAny()) {
             return describeValues(chosen);
         }
-        // Families whose choices have the same description are named together, each by its first case.
+        // Group the families by the text that describes their chosen calls. A family's first case supplies its values.
         Map<String, List<Case>> byChoices = new LinkedHashMap<>();
         for (List<Case> family : families(chosen)) {
             String choices =

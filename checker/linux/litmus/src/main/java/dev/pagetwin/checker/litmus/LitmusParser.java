@@ -16,16 +16,17 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>The lines are sorted by their first word: variables, setup, calls, claims and {@code show} lines.
- *   <li>A {@link CaseBuilder} builds the case for each combination of the variables' values. So every mistake shows at
- *       once, before any kernel is built.
- *   <li>{@link ClaimParser} parses the claims against those cases.
+ *   <li>A {@link CaseBuilder} builds one <em>case</em>, a concrete program, for each combination of the variables'
+ *       values. So every mistake shows at once, before any kernel is built.
+ *   <li>{@link ClaimParser} parses the <em>claims</em>, which are assertions such as {@code require 5:tag=1}, and
+ *       checks that they fit the cases.
  *   <li>{@link AnyExpander} expands the {@code any} lines.
  * </ol>
  */
 final class LitmusParser {
     /**
-     * Half of the calls that a program on a real kernel may have. That leaves room for those that a sweep of delays
-     * adds.
+     * The most calls in a test. This is half the limit for a program on a real kernel, which leaves room for the calls
+     * that {@code delay=*} adds.
      */
     private static final int MAX_CALLS = 2048;
 
@@ -61,6 +62,7 @@ final class LitmusParser {
                 addLine(words);
             }
         }
+        // A test needs at least one real call. word.expect(condition, text) throws "expected <text>" at the word.
         new LitmusWord(name, lines.size() + 1, 1, "the end of the file")
                 .expect(calls.size() > anyLines.size(), "a call such as mmap");
 
@@ -88,10 +90,10 @@ final class LitmusParser {
                 callTexts,
                 anyLines.isEmpty() ? casesWithFacts : AnyExpander.expand(casesWithFacts, anyLines),
                 claims,
-                Set.of());
+                /* partial= */ Set.of());
     }
 
-    /** The facts of the claims that apply to a case. */
+    /** The facts, such as {@code 5:tag}, that are mentioned by the claims which apply to a case. */
     private static List<Fact> claimedFacts(Litmus.Case testCase, List<Claim> claims) {
         return claims.stream()
                 .filter(claim -> claim.covers(testCase))
@@ -131,6 +133,7 @@ final class LitmusParser {
     /** Adds a call. A label such as {@code 5} or {@code a:} may come before it. */
     private void addCall(List<LitmusWord> words) {
         LitmusWord first = words.get(0);
+        // A counterexample file starts with "cex". The user has probably passed the wrong file.
         first.expect(!first.text().equals("cex"), "calls with no header; pagetwin replay runs a counterexample");
         boolean labelled = first.text().matches("\\d+|\\w+:");
         String label = labelled ? first.text().replace(":", "") : Integer.toString(calls.size() + 1);
@@ -153,6 +156,7 @@ final class LitmusParser {
         int maxCalls =
                 line.text().equals("any") ? 1 : Integer.parseInt(line.text().substring("any ".length()));
         anyLines.put(calls.size(), new AnyExpander.AnyLine(line, maxCalls));
+        // A call that does nothing holds the line's place until AnyExpander replaces it.
         calls.add(List.of(line.part(0, AnyExpander.PLACEHOLDER.text())));
     }
 
@@ -165,13 +169,13 @@ final class LitmusParser {
         LitmusWord in = LitmusWord.at(words, 2);
         in.expect(in.text().equals("in"), "in");
 
-        LitmusWord list = words.size() > FOR_VALUES
+        LitmusWord valueList = words.size() > FOR_VALUES
                 ? LitmusWord.join(words.subList(FOR_VALUES, words.size()))
                 : LitmusWord.at(words, FOR_VALUES);
-        String compactList = list.text().replace(", ", ",");
-        List<String> expanded = list.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
+        String compactList = valueList.text().replace(", ", ",");
+        List<String> expanded = valueList.parse(() -> Ranges.expand(sizes.withNumericRanges(compactList)));
         List<String> values = expanded.stream().distinct().toList();
-        list.expect(
+        valueList.expect(
                 (long) combinations.size() * values.size() <= Litmus.MAX_CASES,
                 "at most " + Phrases.count(Litmus.MAX_CASES, "case") + " in all");
         variables.put(variable.text(), values);
@@ -179,6 +183,7 @@ final class LitmusParser {
         multiplyCombinations(variable.text(), values);
     }
 
+    /** Extends each combination so far with each value of a new variable. */
     private void multiplyCombinations(String variable, List<String> values) {
         List<Map<String, String>> product = new ArrayList<>();
         for (Map<String, String> earlier : combinations) {

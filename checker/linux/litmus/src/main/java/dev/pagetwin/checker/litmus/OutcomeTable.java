@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The outcomes of a litmus test on a design or a kernel, and for a patched kernel also those on its base. The table has
- * a {@link Column} for each, and a row for each outcome with the number of runs that had it.
+ * The outcomes of a litmus test on a design or a kernel. For a patched kernel, it also has the outcomes on the base.
+ * The table has one {@link Column} per kernel or design. Each row is one outcome, with the number of runs that had it.
  *
  * <p>An <em>outcome</em> ({@link Answer}) is what the calls of one run have shown. A <em>case</em> is the test's
  * program for one value of each variable. The <em>base</em> is the kernel without the patch.
@@ -36,7 +36,7 @@ public record OutcomeTable<C extends Column>(
         EITHER(""),
         BASE("only on the base"),
         PATCH("only with the patch"),
-        /** The outcome has unknown values, and another column has one with the same known values. */
+        /** The outcome has unknown values, and it matches an outcome of another column in all known values. */
         PARTLY_KNOWN("agrees with another row as far as it is known"),
         /** Linux shows the outcome, and the reference forbids it. */
         GAP("a gap in pagetwin's model");
@@ -51,7 +51,7 @@ public record OutcomeTable<C extends Column>(
     /**
      * Identifies one row of the table. Cases share a row if they agree in all of these components.
      *
-     * @param release the only release for which the designs have the outcome; otherwise empty
+     * @param release empty, unless the designs have the outcome only when they imitate one Linux release
      * @param seenBy for each column, whether it has the outcome
      * @param runBy for each column, whether it has run the case at all
      */
@@ -89,7 +89,8 @@ public record OutcomeTable<C extends Column>(
             for (Answer outcome : outcomes) {
                 List<Boolean> seenBy =
                         columns.stream().map(runs -> runs.count(outcome) > 0).toList();
-                // A kernel's column gives the empty string, so the maximum is the release that a design names.
+                // Pick the release that a design's column names, if any. All other columns give the empty string, which
+                // sorts first.
                 String release = columns.stream()
                         .map(runs -> runs.releaseOf(outcome))
                         .max(Comparator.naturalOrder())
@@ -109,7 +110,7 @@ public record OutcomeTable<C extends Column>(
         return tested.runsOf(testCase).has(outcome) ? Side.PATCH : Side.BASE;
     }
 
-    /** Whether a difference between the two kernels in this case can be put down to the patch. */
+    /** Whether a difference between the two kernels in this case must be caused by the patch. */
     private boolean isCompared(Litmus.Case testCase) {
         Column unpatched = base;
         return unpatched != null

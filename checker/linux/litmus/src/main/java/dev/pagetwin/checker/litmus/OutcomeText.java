@@ -67,7 +67,10 @@ final class OutcomeText {
         }
     }
 
-    /** The outcomes in which a call was made. After some choices of {@code any}, a call is dropped. */
+    /**
+     * The outcomes in which a call was made. A call may be missing, because a call that was chosen for an {@code any}
+     * line has made it impossible.
+     */
     private static List<Answer> outcomesWith(int call, List<Answer> outcomes) {
         return outcomes.stream()
                 .filter(outcome -> !outcome.calls().get(call).isEmpty())
@@ -113,7 +116,7 @@ final class OutcomeText {
         List<@Nullable Long> counts =
                 countsByColumn(cases, runs -> runs.failure().equals(reason) ? runs.failed() : 0);
         String text = reason.isEmpty() ? "FAILED" : "FAILED: " + reason;
-        return new OutcomeRows.Row(counts, Map.of(), text + forCases(cases));
+        return new OutcomeRows.Row(counts, /* facts= */ Map.of(), text + forCases(cases));
     }
 
     /** The values that an outcome has for some facts, keyed by {@code CALL:FACT}. */
@@ -148,7 +151,10 @@ final class OutcomeText {
         return failed;
     }
 
-    /** A call with its shared facts, the false ones last. A call that shows nothing of interest has no line. */
+    /**
+     * The lines that show a call and its shared facts. Negated facts, such as {@code !cont}, come last. A call that
+     * shows nothing of interest has no line.
+     */
     private List<String> callLines(int call, String beforeFacts) {
         List<String> shared = sharedFacts.stream()
                 .filter(fact -> fact.call() == call)
@@ -166,7 +172,8 @@ final class OutcomeText {
     private String text(OutcomeTable.Row row, List<Litmus.Case> cases) {
         String nothingToShow = test.hasAny() ? "every check passes" : "every call succeeds";
         StringJoiner facts = new StringJoiner(" ").setEmptyValue(sharedFacts.isEmpty() ? nothingToShow : "as above");
-        // Unknown facts are printed only if the row would otherwise have nothing that sets it apart.
+        // An unknown fact that the test did not ask for is normally left out. But if all varying facts of the row are
+        // like that, they are printed, or the row would be blank.
         boolean printsUnknownFacts = varyingFacts.stream().allMatch(fact -> isUnknownAndUnasked(fact, row.outcome()));
         for (int call = 0; call < test.calls().size(); call++) {
             String label = test.labels().get(call);

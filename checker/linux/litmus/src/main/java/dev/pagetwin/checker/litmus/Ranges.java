@@ -59,6 +59,7 @@ final class Ranges {
         int size = values.size();
         boolean uniform = Set.copyOf(values).size() == 1;
         for (int period = 2; !uniform && period <= size / 2; period++) {
+            // A list repeats with this period if shifting it by the period leaves it the same.
             if (size % period == 0 && values.subList(period, size).equals(values.subList(0, size - period))) {
                 return "(" + text(values.subList(0, period)) + ")*" + size / period;
             }
@@ -68,14 +69,14 @@ final class Ranges {
         while (next < size) {
             List<String> rest = values.subList(next, size);
             String first = rest.get(0);
-            int rising = risingPrefix(rest);
-            if (rising >= SHORTEST_RANGE) {
-                text.add(first + ".." + rest.get(rising - 1));
-                next += rising;
+            int risingLength = risingPrefix(rest);
+            if (risingLength >= SHORTEST_RANGE) {
+                text.add(first + ".." + rest.get(risingLength - 1));
+                next += risingLength;
             } else {
-                int equal = (int) rest.stream().takeWhile(first::equals).count();
-                text.add(equal > 1 ? first + "*" + equal : first);
-                next += equal;
+                int repeats = (int) rest.stream().takeWhile(first::equals).count();
+                text.add(repeats > 1 ? first + "*" + repeats : first);
+                next += repeats;
             }
         }
         return text.toString();
@@ -95,9 +96,9 @@ final class Ranges {
     }
 
     /**
-     * Describes a set of cases as a few Cartesian products, such as {@code to=33..47 n=1,15}. It recurses on the
-     * variables after the first, and joins the values of the first variable that go with the same product of the
-     * others.
+     * Describes a set of cases as a few Cartesian products, such as {@code to=33..47 n=1,15}. It groups the cases by
+     * the value of the first variable, and describes the other variables of each group recursively. Groups with the
+     * same description are merged. So {@code a=1 n=5} and {@code a=2 n=5} become {@code a=1,2 n=5}.
      *
      * @param cases for each case, the value of each variable
      */
@@ -112,7 +113,7 @@ final class Ranges {
                     .computeIfAbsent(values.getOrDefault(variable, ""), value -> new ArrayList<>())
                     .add(values);
         }
-        // Values of this variable share a product if the other variables have the same one.
+        // Maps each description of the other variables to the values of this variable that go with it.
         Map<String, List<String>> valuesByRest = new LinkedHashMap<>();
         casesByValue.forEach((value, matching) -> {
             for (String rest : products(variables.subList(1, variables.size()), matching)) {

@@ -26,14 +26,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * line has produced is <em>left out</em>, while the rest of its family (the cases with the same values of the
  * variables) still runs.
  *
- * @param test the test with only those cases
+ * @param test the test with only the runnable cases
  * @param skipped a statement for each reason why cases that the user has written are skipped
- * @param leftOut statements on the calls that {@code any} does not stand for here
+ * @param leftOut statements on the calls that {@code any} (a line that stands for every possible call) did not try
  */
 public record RunnableCases(Litmus test, List<String> skipped, List<String> leftOut) {
     /**
-     * Selects the cases for a page size in bytes. {@code whySkipped} is asked once about each, and returns null if it
-     * can run.
+     * Selects the cases for a page size in bytes. {@code whySkipped} gives the reason why a case cannot run, or null if
+     * it can.
      */
     public static RunnableCases of(Litmus parsed, int pageSize, Function<Litmus.Case, @Nullable String> whySkipped) {
         Litmus written;
@@ -50,8 +50,8 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         Map<Map<String, String>, String> reasonByFamily = new HashMap<>();
         Set<Map<String, String>> skippedAsWritten = new HashSet<>();
         for (Litmus.Case testCase : written.cases()) {
-            // If the case without any chosen call is skipped, its whole family is. Otherwise a choice such as exit
-            // would drop the unsupported call, and leave a PASS that means nothing.
+            // If the program as the user wrote it is skipped, skip its whole family. Otherwise, "any" could insert an
+            // exit before the unsupported call. That case would run and PASS without testing anything.
             if (skippedAsWritten.contains(testCase.values())) {
                 continue;
             }
@@ -68,6 +68,7 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         Litmus test = written.withRunnableCases(runnable, reasonByFamily.keySet());
         // A family counts as skipped only if none of its cases runs.
         runnable.forEach(testCase -> reasonByFamily.remove(testCase.values()));
+        // One statement for each distinct reason, with the number of families that it stops.
         List<String> skipped = new TreeSet<>(reasonByFamily.values())
                 .stream()
                         .map(reason -> statement(Collections.frequency(reasonByFamily.values(), reason), reason))
@@ -97,19 +98,20 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
     }
 
     /**
-     * Names the calls that {@code any} did not try: those that cannot run here, and those that are not defined at its
-     * line.
+     * Names the calls that {@code any} did not try: the calls that this kernel or design cannot run, and the calls that
+     * do not apply in the state at the {@code any} line.
      */
     private static List<String> leftOut(List<Litmus.Case> written, List<Litmus.Case> runnable) {
         Set<Call> ran = chosenCalls(runnable);
         Set<CallType> typesRun = ran.stream().map(Call::type).collect(Collectors.toSet());
-        Set<CallType> undefined = EnumSet.allOf(CallType.class);
-        undefined.removeAll(AnyCalls.UNRELATED);
-        Set<String> lacking = new LinkedHashSet<>();
+        Set<CallType> typesNeverChosen = EnumSet.allOf(CallType.class);
+        typesNeverChosen.removeAll(AnyCalls.UNRELATED);
+        Set<String> callsThatCannotRun = new LinkedHashSet<>();
         for (Call call : chosenCalls(written)) {
-            undefined.remove(call.type());
+            typesNeverChosen.remove(call.type());
             if (!ran.contains(call)) {
-                lacking.add(
+                // If other calls of the type have run, name the arguments too. Otherwise the type is enough.
+                callsThatCannotRun.add(
                         typesRun.contains(call.type())
                                 ? AnyChoice.text(call)
                                 : call.type().text());
@@ -118,10 +120,10 @@ public record RunnableCases(Litmus test, List<String> skipped, List<String> left
         List<String> statements = new ArrayList<>();
         if (runnable.size() < written.size()) {
             statements.add("any left out " + Phrases.count(written.size() - runnable.size(), "case")
-                    + " that cannot run here" + (lacking.isEmpty() ? "" : ": " + String.join(", ", lacking)));
+                    + " that cannot run here" + (callsThatCannotRun.isEmpty() ? "" : ": " + String.join(", ", callsThatCannotRun)));
         }
         statements.add("any left out what does not apply at its line: "
-                + undefined.stream().map(CallType::text).collect(Collectors.joining(", ")));
+                + typesNeverChosen.stream().map(CallType::text).collect(Collectors.joining(", ")));
         return statements;
     }
 

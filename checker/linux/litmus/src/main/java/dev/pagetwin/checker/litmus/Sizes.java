@@ -60,13 +60,15 @@ public record Sizes(int pageSize) {
     }
 
     /**
-     * As {@link #pages}, where a folio order is wanted: a size with {@code cont} or {@code pmd} stands for its order.
+     * Like {@link #pages}, but returns a folio order. An expression with {@code cont} or {@code pmd} is a size, and is
+     * converted to its order: {@code cont} gives 4 with 4K pages. A plain number is an order already.
      *
      * @throws IllegalArgumentException if no folio has that size
      */
     String order(String text) {
         String value = pages(text);
-        if (value.equals(text) || !text.contains("cont") && !text.contains("pmd")) {
+        boolean namesSize = text.contains("cont") || text.contains("pmd");
+        if (value.equals(text) || !namesSize) {
             return value;
         }
         int pages = Integer.parseInt(value);
@@ -76,7 +78,10 @@ public record Sizes(int pageSize) {
         return Integer.toString(Integer.numberOfTrailingZeros(pages));
     }
 
-    /** Returns a variable's value as it can stand in an expression: twice {@code cont-1} is {@code 2*(cont-1)}. */
+    /**
+     * Puts brackets around a variable's value if needed, so that {@code 2*$n} with {@code n=cont-1} becomes
+     * {@code 2*(cont-1)}.
+     */
     static String asOperand(String value) {
         return EXPRESSION.matcher(value).matches() && !value.matches(OPERAND) ? "(" + value + ")" : value;
     }
@@ -102,7 +107,8 @@ public record Sizes(int pageSize) {
     public String counter(String name) {
         String resolved = name;
         for (String size : List.of("cont", "pmd")) {
-            resolved = resolved.replace("-" + size + ".", "-" + pageSize / 1024 * operand(size) + "kB.");
+            int kilobytes = pageSize / 1024 * operand(size);
+            resolved = resolved.replace("-" + size + ".", "-" + kilobytes + "kB.");
         }
         return resolved;
     }
@@ -119,7 +125,7 @@ public record Sizes(int pageSize) {
     private int operand(String text) {
         return switch (text) {
             case "cont" -> ContpteRule.blockSize(pageShift(), pageShift());
-            case "pmd" -> pageSize / Long.BYTES;
+            case "pmd" -> pageSize / Long.BYTES; // a page table is one page of 8-byte entries
             default -> text.startsWith("-") ? -operand(text.substring(1)) : Integer.parseInt(text);
         };
     }
