@@ -78,7 +78,7 @@ final class PromisePrograms implements Source {
             Runner runner = worker.tested().runner();
             Outcome outcome = runner.run(program);
             worker.result().branches().addAll(outcome.trace().branches());
-            // One program may break several promises. Each gets an outcome and a report of its own.
+            // One program may have several different failures. Each failure gets an outcome and a report of its own.
             for (Outcome failing : BrokenPromises.separate(runner, outcome)) {
                 report(worker, failing);
             }

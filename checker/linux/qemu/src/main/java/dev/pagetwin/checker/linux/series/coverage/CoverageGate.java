@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>none of the changed code is built or can run;
- *   <li>a new {@link Knob} (a run-time setting, such as a sysctl) that the run did not set guards lines that never ran;
+ *   <li>lines never ran because the run did not set a new {@link Knob} (a run-time setting, such as a sysctl);
  *   <li>a changed function never ran at all;
  *   <li>fewer than {@code failUnder} percent of the changed lines ran.
  * </ul>
@@ -38,8 +38,9 @@ public record CoverageGate(int failUnder) {
         Set<ChangedLine> guarded = Set.copyOf(linesBehindKnobs(report));
         List<HunkCoverage> unguardedHunks =
                 report.hunks().stream().map(hunk -> hunk.without(guarded)).toList();
-        CoverageReport rest = report.with(unguardedHunks, List.of());
-        return shortfall(rest) != null && !rest.gaps().isEmpty();
+        CoverageReport rest = report.with(unguardedHunks, /* moreGaps= */ List.of());
+        boolean fallsShort = shortfall(rest) != null;
+        return fallsShort && !rest.gaps().isEmpty();
     }
 
     /** Why the coverage is too low for a pass, or null if it is enough. */
@@ -101,8 +102,9 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * Whether a function never ran because of a condition that the series changes, and that tests no new knob. Such a
-     * function is like the body of a new branch. It lowers the percentage, but does not fail the gate by itself.
+     * Whether a function never ran only because it is called under a new or changed condition. The function is then
+     * like the body of a new branch: it lowers the percentage, but does not fail the gate by itself. This leniency does
+     * not apply if the condition tests a new knob.
      */
     private static boolean isNewBranch(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
@@ -114,7 +116,9 @@ public record CoverageGate(int failUnder) {
                 .anyMatch(line -> !line.deleted() && line.place().equals(place));
     }
 
-    /** The new knobs that a gap's last condition tests. Another value of one may lead there. */
+    /**
+     * Returns the new knobs that a gap's condition tests. Setting such a knob differently may make the gap's lines run.
+     */
     private static List<Knob> knobsTestedBefore(Gap gap, CoverageReport report) {
         Condition condition = gap.condition();
         return report.knobs().stream()
@@ -175,7 +179,8 @@ public record CoverageGate(int failUnder) {
     }
 
     /**
-     * Returns the knobs to suggest: those that guard a gap, and those tested on the way to a function that never ran.
+     * Returns the knobs to suggest to the user. A knob is suggested if it guards a gap, or if it is tested on the way
+     * to a function that never ran.
      */
     private static Set<Knob> knobsWorthSetting(CoverageReport report) {
         Set<Knob> knobs = new LinkedHashSet<>(guardingKnobs(report));

@@ -21,7 +21,8 @@ import java.util.stream.Stream;
  * The result of measuring a series: the status of each changed line, hunk by hunk. It also formats that result as text,
  * lcov and JSON. {@link PatchCoverage} makes it, and {@link CoverageGate} judges it.
  *
- * @param gaps the lines that never ran, grouped by cause: those behind a knob first, then whole functions
+ * @param gaps the lines that never ran. A gap is a group of lines with the same cause. Gaps that a knob guards come
+ * first, and then gaps that are whole functions.
  * @param knobs the run-time settings that the series adds, such as sysctls
  */
 public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob> knobs) {
@@ -58,12 +59,15 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         return (int) lines().stream().filter(ChangedLine::counts).count();
     }
 
-    /** Whether the compiler saw a changed line, and left no instruction for it. The kernel may still have changed. */
+    /**
+     * Whether some changed line was compiled, but has no instruction of its own. The line may still have changed the
+     * kernel's behaviour.
+     */
     public boolean optimisedAway() {
         return lines().stream().anyMatch(line -> line.reason().kind() == Reason.Kind.OPTIMISED);
     }
 
-    /** Whether there is changed code, but none that a program could run. */
+    /** Whether there are changed lines, and each is either not built or exempt because the guest cannot reach it. */
     public boolean nothingBuilt() {
         return !lines().isEmpty() && count(Status.NOT_BUILT) + count(Status.EXEMPT) == lines().size();
     }
@@ -102,6 +106,8 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         Collection<List<ChangedLine>> linesByReason =
                 group(line -> line.status() == status, line -> line.reason().text());
         for (List<ChangedLine> lines : linesByReason) {
+            // A folded line was merged into nearby code by the compiler. It has no further reason, so the status is
+            // shown.
             String reason = status == Status.FOLDED
                     ? status.text()
                     : lines.get(0).reason().text();
@@ -152,7 +158,7 @@ public record CoverageReport(List<HunkCoverage> hunks, List<Gap> gaps, List<Knob
         for (HunkCoverage hunk : hunks) {
             for (ChangedLine line : hunk.lines()) {
                 if (line.counts()) {
-                    // A deleted line has no number in the patched file.
+                    // A deleted line has no number in the patched file, so it is reported at its hunk's line.
                     int number = line.deleted() ? hunk.line() : line.number();
                     files.computeIfAbsent(line.path(), path -> new TreeMap<>())
                             .merge(number, line.ran(), Boolean::logicalAnd);

@@ -39,7 +39,8 @@ public final class DeletedLines {
      */
     public DeletedLines(PatchCoverage patched, PatchCoverage reversed) {
         this.reversed = reversed;
-        // Only the lines matter here, so no instruction is given as run. Both lists have the same hunks in order.
+        // Only the lines matter here, and not whether they ran, so an empty set of executed instructions is passed.
+        // Both lists have the same hunks in the same order.
         List<HunkCoverage> newHunks = patched.lines(new BitSet()).hunks();
         List<HunkCoverage> oldHunks = reversed.lines(new BitSet()).hunks();
         for (int i = 0; i < newHunks.size(); i++) {
@@ -56,6 +57,7 @@ public final class DeletedLines {
 
     /** Whether a hunk removes code: it has code in the base, and less or none in the patched kernel. */
     private static boolean losesCode(HunkCoverage before, HunkCoverage after) {
+        // deletion() is true if that side of the hunk has no code lines of its own.
         return !before.deletion()
                 && (after.deletion() || before.lines().size() > after.lines().size());
     }
@@ -89,14 +91,16 @@ public final class DeletedLines {
             return;
         }
         base.boot(executed);
-        // Start with the fast measurement. The full one also exempts unreachable lines, but takes longer than the first
-        // few programs, which usually run all the lines anyway.
+        // Start with the fast measurement. The full measurement also exempts unreachable lines, but it takes longer
+        // than running the first few programs. Those programs usually run all the lines anyway.
         BitSet missed = missedIn(reversed.lines(executed));
-        for (int i = 0;
-                i < programs.size() && !missed.isEmpty() && !context.stop().requested();
-                i++) {
+        for (int i = 0; i < programs.size(); i++) {
+            if (missed.isEmpty() || context.stop().requested()) {
+                break;
+            }
             context.progress().at("running the deleted lines on the base", i, programs.size());
             base.run(programs.get(i), executed);
+            // Measure again only if the program has run one of the missing instructions.
             if (missed.intersects(executed)) {
                 missed = missed(executed);
             }
@@ -124,12 +128,12 @@ public final class DeletedLines {
         }
         List<Gap> gaps = new ArrayList<>();
         for (Gap gap : ofBase.gaps()) {
-            gaps.add(new Gap(countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), List.of()));
+            gaps.add(new Gap(countedAsDeleted(gap.lines()), gap.wholeFunction(), gap.condition(), /* knobs= */ List.of()));
         }
         return report.with(hunks, gaps);
     }
 
-    /** Keeps those lines of the base that have to run, and marks them as deleted. */
+    /** Filters lines of the base down to the {@link #requiredLines}, and marks them as deleted. */
     private List<ChangedLine> countedAsDeleted(List<ChangedLine> lines) {
         return lines.stream()
                 .filter(line -> requiredLines.contains(line.place()))
@@ -143,7 +147,7 @@ public final class DeletedLines {
         for (HunkCoverage hunk : report.hunks()) {
             hunks.add(hunk.deletion() ? hunk.map(DeletedLines::untested) : hunk);
         }
-        return report.with(hunks, List.of());
+        return report.with(hunks, /* moreGaps= */ List.of());
     }
 
     /** Marks a line that stood in for deleted statements as not run, for lack of a base. */

@@ -41,7 +41,10 @@ final class GapFinder {
         this.unsetKnobs = unsetKnobs;
     }
 
-    /** Ranks gaps: first code behind a test of a knob, then a knob's own handler, then gaps without a knob. */
+    /**
+     * Returns a gap's place in the report: 0 if a condition tests an unset knob, 1 if the gap is in the function that
+     * handles writes to a knob, and 2 if no knob guards it.
+     */
     private static int knobRank(Gap gap) {
         if (!gap.isBehindKnob()) {
             return 2;
@@ -50,12 +53,12 @@ final class GapFinder {
     }
 
     /**
-     * Whether a line that seems to have run, or may have, must count as not run because an unset knob guards it.
-     * Coverage cannot see two kinds of line, as the compiler makes no separate instruction for them:
+     * Whether a line must count as not run because an unset knob guards it, although the coverage says otherwise. Two
+     * kinds of line have no instruction of their own, and so can wrongly seem to have run:
      *
      * <ul>
      *   <li>a later operand of a condition that ran, such as {@code f()} in {@code knob && f()};
-     *   <li>a {@link Status#FOLDED} line.
+     *   <li>a {@link Status#FOLDED} line, which the compiler has merged into nearby code.
      * </ul>
      */
     boolean isBehindKnob(ChangedLine line) {
@@ -95,8 +98,8 @@ final class GapFinder {
     }
 
     /**
-     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If no such
-     * condition is known, they are the knobs whose write handler contains the line.
+     * Returns the unset knobs that guard a line. These are the knobs that its last condition tests. If {@code last} is
+     * null, a knob guards the line if the line is in the knob's write handler.
      */
     private List<Knob> guardingKnobs(ChangedLine line, @Nullable Condition last) {
         List<Knob> guards = new ArrayList<>();
@@ -119,14 +122,18 @@ final class GapFinder {
         return condition.orElse(null);
     }
 
-    /** Returns the condition on this line, if its test of an unset knob may have skipped the line's operands. */
+    /**
+     * Returns the condition that this line is part of, if the line may have been skipped by short-circuit evaluation
+     * after a test of an unset knob.
+     */
     private Optional<Condition> shortCircuit(ChangedLine line) {
-        Set<String> knobState = new HashSet<>();
-        unsetKnobs.forEach(knob -> knobState.addAll(knob.state()));
-        if (knobState.isEmpty()) {
+        // A knob's state is the names through which code can test it, such as its variable.
+        Set<String> knobVariables = new HashSet<>();
+        unsetKnobs.forEach(knob -> knobVariables.addAll(knob.state()));
+        if (knobVariables.isEmpty()) {
             return Optional.empty();
         }
-        return functionOf(line).flatMap(function -> conditions.shortCircuit(function, line.number(), knobState));
+        return functionOf(line).flatMap(function -> conditions.shortCircuit(function, line.number(), knobVariables));
     }
 
     private Optional<SourceFunction> functionOf(ChangedLine line) {

@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The macro, call or table entry that declares a file of sysfs, procfs or the like, or a kernel parameter. It is
+ * The macro, call or table entry that declares a <em>knob</em>: a file of sysfs, procfs or the like, or a kernel
+ * parameter. A <em>word</em> is a token of C, and a {@link Unit} is one statement or definition. A declaration is
  * recognised by its first three tokens, in one of two forms:
  *
  * <ul>
@@ -52,6 +53,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
                 default -> null;
             };
             if (kind != null) {
+                // The third token is the name. A boot parameter is written "name=", so both quotes and = are removed.
                 String name = tokens.get(i + 2).text().replaceAll("[\"=]", "");
                 found.add(new KnobDeclaration(kind, name, token.line(), wordsFrom(tokens, i)));
             }
@@ -64,6 +66,7 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
         if (field.text().equals("procname")) {
             return Kind.SYSCTL;
         }
+        // A .name field names a cgroup file if it is part of a definition of a struct cftype.
         boolean namesCgroupFile = field.text().equals("name")
                 && file.on(field.line(), field.line())
                         .anyMatch(i -> file.units().get(i).words().contains("cftype"));
@@ -109,7 +112,10 @@ record KnobDeclaration(Kind kind, String name, int line, List<String> words) {
         return words;
     }
 
-    /** Whether this declares a file, and the source shows the file's name. */
+    /**
+     * Whether this declares a file whose name can be read from the source. Except for sysfs, the name must be a string
+     * literal.
+     */
     boolean isNamedFile() {
         return kind == Kind.SYSFS || (kind != Kind.BOOT_PARAMETER && words.contains('"' + name + '"'));
     }

@@ -29,7 +29,8 @@ import java.util.stream.Stream;
  *   <li>the new macros and short functions whose value depends on the state so far.
  * </ol>
  *
- * <p>All of this is judged from the tokens of the changed files, by the kernel's naming conventions.
+ * <p>A <em>word</em> is a token of C, and a {@link Unit} is one statement, declaration or directive. Everything is
+ * judged from the tokens of the changed files, by the kernel's naming conventions.
  */
 final class Knobs {
 
@@ -111,7 +112,7 @@ final class Knobs {
         return names;
     }
 
-    /** Adds a changed file, and collects the names that it had and those that it now defines. */
+    /** Adds a changed file, and collects its names from before the series, and the names that it now defines. */
     private void collectNames(String path) {
         SourceFile file = tree.file(path);
         files.add(file);
@@ -154,7 +155,7 @@ final class Knobs {
                 writers.stream().map(SourceFunction::name).collect(Collectors.toSet()));
     }
 
-    /** Whether a handler may set its knob. One whose name follows no convention is assumed to. */
+    /** Whether a handler may set its knob. If its name follows neither convention, it is assumed to set the knob. */
     private static boolean mayWrite(String handler) {
         return WRITER_NAME.matcher(handler).matches()
                 || !READER_NAME.matcher(handler).matches();
@@ -177,7 +178,8 @@ final class Knobs {
             function.body().forEach(unit -> state.addAll(namesWrittenBy(unit)));
         }
         state.retainAll(newNames);
-        // Step 3: add accessors, and accessors of those, until there are no more.
+        // Step 3: add the macros and functions that read the state. They become part of the state, so repeat until
+        // nothing is added.
         boolean grew = !state.isEmpty();
         while (grew) {
             grew = state.addAll(accessors(state));
@@ -223,8 +225,8 @@ final class Knobs {
     }
 
     /**
-     * Returns the names that a statement may store to. For a plain assignment these are on its left side. For
-     * {@code flags |= FLAG}, or a call such as {@code WRITE_ONCE()}, they are all its names.
+     * Returns the names that a statement may store to. A plain assignment stores to the names on its left side. For
+     * {@code flags |= FLAG}, or a call such as {@code WRITE_ONCE()}, all names in the statement are returned.
      */
     private static Set<String> namesWrittenBy(Unit unit) {
         List<String> words = unit.words();
@@ -234,6 +236,7 @@ final class Knobs {
         if (changesFlags || words.stream().anyMatch(STORING_CALL.asMatchPredicate())) {
             return unit.names();
         }
+        // Without an equals sign the index is -1, and the left side is empty.
         List<String> leftSide = words.subList(0, Math.max(0, equalsSign));
         return Unit.names(leftSide);
     }

@@ -112,7 +112,7 @@ final class LastConditions {
         if (Collections.disjoint(names, unit.names())) {
             return Integer.MAX_VALUE;
         }
-        // A set of names has a field of a struct with a leading dot.
+        // In a set of names, a field of a struct is written with a leading dot.
         return tree.file(function.path()).tokens().stream()
                 .filter(token -> unit.overlaps(token.line(), token.line()))
                 .dropWhile(token -> !names.contains(token.text()) && !names.contains("." + token.text()))
@@ -202,8 +202,9 @@ final class LastConditions {
     }
 
     /**
-     * Whether the body of the branch at index {@code control} jumps past the later code at {@code depth}. Any jump does
-     * so from a branch at that depth. From a deeper branch, only {@code return} and {@code goto} are sure to.
+     * Whether the body of the branch at index {@code control} jumps past the later code at {@code depth}. If the branch
+     * is at that same depth, any jump counts, also {@code break} and {@code continue}. If it is deeper, these two may
+     * only leave an inner loop, so just {@code return} and {@code goto} count.
      */
     private static boolean jumpsAway(List<Unit> units, int control, int depth) {
         int branchDepth = units.get(control).depth();
@@ -248,7 +249,10 @@ final class LastConditions {
         return Optional.empty();
     }
 
-    /** Returns the functions that name a callee. Those that ran come first, since their conditions are the nearest. */
+    /**
+     * Returns the functions that name a callee. Callers that have run come first, since their conditions are the
+     * nearest to the callee.
+     */
     private List<SourceFunction> callersOf(SourceFunction callee) {
         List<SourceFile> files =
                 callee.local() ? List.of(tree.file(callee.path())) : tree.mentioning(callee.name(), MAX_FILES);
@@ -261,7 +265,8 @@ final class LastConditions {
 
     /**
      * Describes a unit as a {@link Condition}. If it tests a variable that the function has assigned earlier, the names
-     * in that assignment count as tested too.
+     * in that assignment count as tested too. For example, after {@code on = enabled;} the test {@code if (on)} also
+     * tests {@code enabled}.
      */
     private Condition toCondition(SourceFunction function, Unit control) {
         Set<String> names = new HashSet<>(control.names());

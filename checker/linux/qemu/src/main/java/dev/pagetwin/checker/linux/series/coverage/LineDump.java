@@ -84,8 +84,9 @@ final class LineDump {
      * @throws SetupException if readelf fails, or the kernel has no line table
      */
     static Map<String, List<Long>> read(Build build, Toolchain tools) throws IOException {
-        LineDump dump = new LineDump(build, /* needsInlinedCalls= */ tools.llvm() != null);
-        Path text = Files.createTempFile(build.directory(), "dump", null);
+        boolean isClang = tools.llvm() != null;
+        LineDump dump = new LineDump(build, /* needsInlinedCalls= */ isClang);
+        Path text = Files.createTempFile(build.directory(), "dump", /* suffix= */ null);
         try {
             // The output is large, so a shell sends it to a file. The script's $0 is that file, and "$@" is readelf.
             List<String> command = new ArrayList<>(List.of("sh", "-c", "exec \"$@\" >\"$0\"", text.toString()));
@@ -103,6 +104,7 @@ final class LineDump {
             Files.delete(text);
         }
         dump.endUnit();
+        // Add the rows that clang omits. With gcc, no statements were collected, and this adds nothing.
         new Stacks(build, tools).inlinedCalls(dump.statements).forEach(dump::addRows);
         // An absolute path is outside the tree.
         dump.files
@@ -135,7 +137,8 @@ final class LineDump {
     }
 
     /**
-     * Parses a row. It is kept only if it starts a statement and has a kernel address, which discarded sections lack.
+     * Parses a row. The row is kept only if it starts a statement and has a kernel address. Code that the linker has
+     * discarded has no kernel address.
      */
     private void parseRow(String line) {
         // A kernel has two million rows. Searching from the end is faster, as it skips the padding of the columns.
@@ -169,8 +172,9 @@ final class LineDump {
     }
 
     /**
-     * Gives the rows without a heading to the only file with their base name. The candidates are the unit itself, then
-     * its headings, then all sources of the kernel. If no file is unique, the rows are dropped.
+     * Finds the file that the rows without a heading belong to, by its base name. Three sets are searched in turn: the
+     * compilation unit's own file, the files in its headings, and all sources of the kernel. The first set with exactly
+     * one match decides. If there is no such set, the rows are dropped.
      */
     private void assignRowsWithoutHeading() {
         for (Set<String> candidates : List.of(Set.of(unit), headings, build.inputs())) {

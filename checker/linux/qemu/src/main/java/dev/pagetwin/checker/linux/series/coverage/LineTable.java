@@ -28,8 +28,9 @@ import java.util.TreeSet;
  * Maps each source line of a built kernel to the instructions at which its statements start. Instructions are numbered
  * by {@link Trace#instruction}.
  *
- * <p>{@link LineDump} reads the table from the debug information, which is slow, so it is cached in a binary file. That
- * file has the number of source files, and then for each its path, its number of rows, and the sorted rows.
+ * <p>A <em>row</em> pairs one line number with one instruction. {@link LineDump} reads the table from the debug
+ * information, which is slow, so it is cached in a binary file. That file has the number of source files, and then for
+ * each its path, its number of rows, and the sorted rows.
  */
 final class LineTable {
     /** The sorted rows of each file, by path. See {@link #row} for their encoding. */
@@ -57,16 +58,17 @@ final class LineTable {
     }
 
     private static void write(Path cache, Map<String, List<Long>> files) throws IOException {
-        Path partial = Files.createTempFile(Directories.parent(cache), "lines", null);
+        Path partial = Files.createTempFile(Directories.parent(cache), "lines", /* suffix= */ null);
         try (var out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(partial)))) {
             out.writeInt(files.size());
             for (var file : files.entrySet()) {
                 out.writeUTF(file.getKey());
                 out.writeInt(file.getValue().size());
-                for (long row : file.getValue().stream()
+                long[] sortedRows = file.getValue().stream()
                         .mapToLong(Long::longValue)
                         .sorted()
-                        .toArray()) {
+                        .toArray();
+                for (long row : sortedRows) {
                     out.writeLong(row);
                 }
             }

@@ -117,8 +117,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Returns advice for each page table layout that this kernel lacks and that changed lines depend on. The advice
-     * names the first such line, and the config option with which to test it.
+     * Returns advice on other page table layouts. If changed lines depend on a layout that this kernel does not use,
+     * the advice names the first of these lines, and the config option that selects the layout.
      */
     public List<String> layouts() {
         List<String> notes = new ArrayList<>();
@@ -161,13 +161,17 @@ public final class PatchCoverage {
      * instructions. The target is then its whole function.
      */
     private Probe searchTarget(HunkProbes hunk) {
+        // The instructions of all lines of the hunk together.
         Probe own = hunk.anyLine();
         return own.equals(Probe.OPTIMISED)
                 ? probes.function(tree.file(hunk.path()), hunk.hunk().newFirst())
                 : own;
     }
 
-    /** Returns the instructions of the added lines. Code that only stands in for a deletion is left out. */
+    /**
+     * Returns the instructions of the added lines. A hunk that only deletes is measured by the code around it, and that
+     * code is left out here.
+     */
     public BitSet added() {
         BitSet added = new BitSet();
         for (HunkProbes hunk : hunks) {
@@ -205,14 +209,15 @@ public final class PatchCoverage {
                     .toList();
             measured.add(new HunkCoverage(hunk.file(), hunk.hunk(), lines, hunk.deletion()));
         }
-        return new CoverageReport(measured, List.of(), knobs);
+        return new CoverageReport(measured, /* gaps= */ List.of(), knobs);
     }
 
     /** Returns the status of one changed line, given the instructions that ran. */
     private ChangedLine measureLine(String path, Site site, BitSet executed) {
         String function =
                 tree.functionAt(path, site.line()).map(SourceFunction::name).orElse("");
-        // A folded line has no instructions of its own. Its probe is nearby code, and shows only that it may have run.
+        // The compiler has merged a folded line into other code, so it has no instructions of its own. Its probe is
+        // nearby code, and shows only that it may have run.
         Status ifReached = site.folded() ? Status.FOLDED : Status.RAN;
         ChangedLine line = new ChangedLine(path, site.line(), function, ifReached, Reason.NONE, /* deleted= */ false);
         if (!site.probe().built()) {
@@ -277,8 +282,8 @@ public final class PatchCoverage {
 
     /**
      * Whether the series adds a function and never uses it, not even under an {@code #ifdef}. Such a function counts as
-     * untested, since the guest is not to blame. An {@code __exit} function never runs in a built-in driver, and stays
-     * exempt.
+     * untested, since no test on any machine could run it. An {@code __exit} function never runs in a built-in driver,
+     * and stays exempt.
      */
     private boolean isNewAndUnused(SourceFunction function) {
         if (function.signature().words().contains("__exit")) {
@@ -300,7 +305,8 @@ public final class PatchCoverage {
     }
 
     /**
-     * Whether the function that held a line of the unpatched kernel still exists. Assembly always counts as existing.
+     * Whether the function that held a line of the unpatched kernel still exists. For a line outside any C function,
+     * the answer is true only in an assembly file.
      */
     boolean hasFunctionOf(ChangedLine line) {
         if (line.function().isEmpty()) {

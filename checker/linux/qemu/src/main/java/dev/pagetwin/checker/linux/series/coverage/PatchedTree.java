@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Gives the classes of this package the sources and the config of the patched kernel. A file comes from the series if
- * that changes it, and otherwise from the user's tree. Files are read and parsed on demand, and cached by path.
+ * Gives the classes of this package the sources and the config of the patched kernel. A file that the series changes is
+ * taken from the series. Any other file is read from the user's tree. Files are read and parsed on demand, and cached
+ * by path.
  */
 final class PatchedTree {
     private final Path root;
@@ -46,6 +47,7 @@ final class PatchedTree {
                 .sorted()
                 .sorted(Comparator.comparingInt(path -> searchRank(path, changed)))
                 .toList();
+        // A line of the config is CONFIG_NAME=value. Options that are built as modules count as not set.
         options = Directories.text(build.config())
                 .lines()
                 .filter(line -> line.startsWith("CONFIG_") && !line.endsWith("=m"))
@@ -53,7 +55,10 @@ final class PatchedTree {
                 .collect(Collectors.toSet());
     }
 
-    /** Orders files for searches that look at only a few of them: the likeliest come first. */
+    /**
+     * Ranks a file for searches that stop after a few files: changed files first, then memory management, then the
+     * rest.
+     */
     private static int searchRank(String path, Set<String> changed) {
         if (changed.contains(path)) {
             return 0;

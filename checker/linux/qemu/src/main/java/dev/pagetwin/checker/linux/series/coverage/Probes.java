@@ -24,9 +24,11 @@ import java.util.stream.IntStream;
  *   <li>for a statement or a label, a neighbouring statement of the same block.
  * </ul>
  *
- * <p>If nothing can stand in, the probe is empty and says why. A probe is {@link Probe#built} if it has instructions.
- * An {@code index} is a position in the file's list of units, and a unit's depth is the number of blocks around it.
- * A unit's {@code first()} and {@code last()} are line numbers. An <em>arm</em> is one branch of an {@code #if}.
+ * <p>If nothing can stand in, the probe is empty and says why. For example, {@link Probe#NO_CODE} means that there is
+ * nothing to run, and {@link Probe#OPTIMISED} that the compiler has left no instruction. A probe is {@link Probe#built}
+ * if it has instructions. An {@code index} is a position in the file's list of units, and a unit's depth is the number
+ * of blocks around it. A unit's {@code first()} and {@code last()} are line numbers. An <em>arm</em> is one branch of
+ * an {@code #if}.
  */
 final class Probes {
     /** The most files that are searched for uses of a name. A missed use can only lower the reported coverage. */
@@ -74,6 +76,7 @@ final class Probes {
     /** Returns the instructions of the unit at an index or, if it has none, the code that stands in for it. */
     private Probe probeOfUnit(SourceFile file, int index) {
         Unit unit = file.units().get(index);
+        // The units of the enclosing function; empty outside functions.
         List<Unit> function = file.function(index);
         if (unit.is(Kind.CONDITIONAL)) {
             return probeOfDirective(file, unit);
@@ -110,8 +113,8 @@ final class Probes {
     }
 
     /**
-     * Whether it is unknown if this definition was compiled: the file defines the same name in another {@code #if} arm,
-     * which is not known to be left out.
+     * Whether this definition may or may not have been compiled. That happens if another {@code #if} arm of the file
+     * defines the same name, and it is not known which of the two arms was built.
      */
     private boolean isAmbiguous(SourceFile file, Unit unit) {
         Conditionals arms = conditionals(file);
@@ -184,7 +187,7 @@ final class Probes {
             if (unit.is(Kind.CONTROL) && !unit.words().contains("else")) {
                 return isRemovedCondition(file, i, probe, line) ? Probe.OPTIMISED : probe;
             }
-            // A control unit that gets here has an "else".
+            // Any other head of a branch has returned above, so a CONTROL unit here is an "else" or "else if".
             hasLeftElseBranch |= unit.is(Kind.CONTROL) && unit.depth() < own.depth();
             if (probe.built() || unit.is(Kind.LABEL, Kind.SIGNATURE)) {
                 break;
@@ -194,8 +197,9 @@ final class Probes {
     }
 
     /**
-     * Whether the compiler has removed the condition at an index, as it does with a constant one. The line table then
-     * gives the condition only instructions of the statements after it, which prove nothing about the condition.
+     * Whether the compiler has removed the condition at an index, as it does if the condition is constant. The line
+     * table then gives the condition only instructions of the statements after it, which prove nothing about the
+     * condition.
      *
      * @param probe the instructions that the line table gives the condition
      * @param line the line that the condition guards
@@ -311,8 +315,9 @@ final class Probes {
     }
 
     /**
-     * Returns the instructions of a statement or condition that is to stand in for a line. The result is
-     * {@link Probe#NO_CODE} for other units, and if an {@code #if} could leave out the line and keep the unit.
+     * Returns the instructions of a statement or condition that is to stand in for a line. The result is {@link
+     * Probe#NO_CODE} for any other kind of unit. It is also {@code NO_CODE} if an {@code #if} could leave out the line
+     * and keep the unit, since the unit then proves nothing about the line.
      */
     private Probe standInCode(SourceFile file, Unit unit, int line) {
         boolean isCode = unit.is(Kind.STATEMENT, Kind.CONTROL) && !unit.doesNothing();
@@ -375,7 +380,10 @@ final class Probes {
         return definition.words().contains("define") && definition.words().indexOf("(") == AFTER_MACRO_NAME;
     }
 
-    /** Whether a unit refers to a name. Defining it, a field of that name and an include guard do not count. */
+    /**
+     * Whether a unit refers to a name. These do not count: the definition of the name, a struct field with the same
+     * name, and an include guard.
+     */
     private static boolean refersTo(Unit unit, String name) {
         int position = unit.words().indexOf(name);
         if (position < 0 || unit.name().equals(name)) {

@@ -17,9 +17,9 @@ import java.util.function.Predicate;
  * Finds changed code that the guest can never run, whatever the test. {@link PatchCoverage} exempts such code from the
  * required coverage.
  *
- * <p>The search goes from the code to its callers, and on to theirs. Direct calls are read from the binary
- * ({@link References}). Where a function's address is taken, or it has no instructions, the search follows its name
- * through the source. The code is unreachable if every chain has a dead end:
+ * <p>The search goes from the code to its callers, then to the callers of those, and so on. Direct calls are read from
+ * the binary ({@link References}). Where a function's address is taken, or it has no instructions, the search follows
+ * its name through the source. The code is unreachable if every chain has a dead end:
  *
  * <ul>
  *   <li>a function that nothing refers to, or
@@ -38,8 +38,8 @@ final class Reachability {
     private final Probes probes;
     private final BitSet executed;
     /**
-     * Tells whether the run's settings use a file or kernel parameter. The files that the executor, the test program in
-     * the guest, opens itself are known from {@link ExecutorSource}.
+     * Tells whether the run's settings use a file or kernel parameter. The executor (the test program in the guest)
+     * also opens some files by itself. {@link ExecutorSource} knows these.
      */
     private final Predicate<KnobDeclaration> isUsedByRun;
     /** The cached answers for functions, by their first lines. */
@@ -95,7 +95,10 @@ final class Reachability {
             return uncalled.isEmpty() ? Optional.empty() : Optional.of(Reason.of(Reason.Kind.NO_CALLER, uncalled));
         }
 
-        /** Whether the guest may run a function. One without instructions is followed by its name. */
+        /**
+         * Whether the guest may run a function. If the function has no instructions, the source is searched for uses of
+         * its name instead.
+         */
         boolean reaches(SourceFunction function) {
             Set<Integer> code = table.instructions(function);
             return code.isEmpty()
@@ -106,7 +109,7 @@ final class Reachability {
 
         /**
          * Whether the guest may run one of these instructions. Collects their functions and all direct and indirect
-         * callers, and checks whether one of those ran or is an entry point.
+         * callers, and checks whether any of these functions ran or is an entry point.
          */
         boolean reaches(Set<Integer> instructions) {
             if (instructions.stream().anyMatch(executed::get)) {
@@ -148,7 +151,8 @@ final class Reachability {
                 return node.systemCalls.stream().anyMatch(ExecutorSource::makes);
             }
             Set<String> paths = table.paths(node.first, node.end);
-            // Exceptions enter assembly, and execution can fall through into it from the code above.
+            // Assembly code always counts as reachable: an exception may enter it, or the code above may fall through
+            // into it.
             if (paths.isEmpty() || paths.stream().anyMatch(path -> path.endsWith(".S"))) {
                 return true;
             }
@@ -205,7 +209,10 @@ final class Reachability {
             return searchWasCutShort || hasHiddenUse;
         }
 
-        /** Returns the compiled units of a file that use a name, except those of the given declarations. */
+        /**
+         * Returns the compiled units of a file that use a name, except the units that contain one of the given
+         * declarations.
+         */
         private List<Unit> otherUses(SourceFile file, String name, List<KnobDeclaration> declarations) {
             return file.units().stream()
                     .filter(unit -> uses(unit, name))
@@ -221,7 +228,8 @@ final class Reachability {
         }
 
         /**
-         * Whether the guest may reach a unit that uses a name: through its function, or else through what it defines.
+         * Whether the guest may reach a unit (a statement or definition) that uses a name. For a unit in a function,
+         * the function decides. Otherwise the search goes on with the name that the unit defines, such as a table.
          */
         private boolean reaches(SourceFile file, Unit user) {
             Optional<SourceFunction> function = file.functionAt(user.first());

@@ -22,7 +22,10 @@ import java.util.TreeMap;
  */
 final class References {
 
-    /** A function, from its first instruction to that of the next symbol, as {@link Trace#instruction} counts. */
+    /**
+     * A function. It extends from instruction {@code first} up to {@code end}, where the next symbol begins.
+     * Instructions are numbered by {@link Trace#instruction}.
+     */
     static final class Node {
         /** The name, without a suffix such as {@code .constprop.0} that the compiler gives to a specialised copy. */
         final String name;
@@ -66,14 +69,16 @@ final class References {
             if (!symbol.hasKernelAddress()) {
                 continue;
             }
-            // The linker's labels, which begin with an underscore, give way to a function at the same place.
+            // Several symbols may share an address. A name with a leading underscore is usually a label of the linker,
+            // so it does not replace an earlier symbol.
             symbols.merge(
                     symbol.address(), symbol, (earlier, later) -> later.name().startsWith("_") ? earlier : later);
             if (symbol.name().equals(ElfSymbol.IMAGE_START)) {
                 references.imageStart = symbol.address();
             }
         }
-        if (references.imageStart != 0) {
+        boolean foundImageStart = references.imageStart != 0;
+        if (foundImageStart) {
             references.read(symbols, ByteBuffer.wrap(build.imageBytes()).order(ByteOrder.LITTLE_ENDIAN));
         }
         return references;
@@ -101,7 +106,8 @@ final class References {
             }
             Map.Entry<Long, ElfSymbol> table = symbols.floorEntry(imageStart + offset);
             if (table != null && table.getValue().name().equals("sys_call_table")) {
-                target.systemCalls.add((int) (imageStart + offset - table.getKey()) / Long.BYTES);
+                int offsetInTable = (int) (imageStart + offset - table.getKey());
+                target.systemCalls.add(offsetInTable / Long.BYTES);
             } else {
                 target.addressTaken = true;
             }
@@ -141,7 +147,7 @@ final class References {
         }
     }
 
-    /** The function that has an instruction. */
+    /** Returns the function that contains an instruction, if there is one. */
     Optional<Node> at(int instruction) {
         long address = imageStart + (long) A64.INSTRUCTION_BYTES * (instruction - Trace.instruction(imageStart));
         Map.Entry<Long, Node> entry = functions.floorEntry(address);

@@ -25,13 +25,15 @@ import java.util.stream.IntStream;
  *   <li>A hunk that only deletes code has one site, whose probe is the remaining code around the deletion.
  * </ul>
  *
- * <p>A <em>word</em> is a token of C, and a {@link Unit} is a statement, a declaration or a directive. A line is
+ * <p>Three probes have no instructions: {@link Probe#NO_CODE} (nothing to run), {@link Probe#OPTIMISED} (the compiler
+ * left no instruction) and {@link Probe#FILE} (the file is not built). A <em>word</em> is a token of C, and a {@link
+ * Unit} is a statement, a declaration or a directive. A line is
  * <em>folded</em> if the compiler has merged it into nearby code, so that it has no instruction of its own.
  */
 final class SourceHunks {
     /**
-     * A macro or table of several lines counts as one line. This is the key by which its further lines are recognised.
-     * Lines that the kernel lacks for different reasons count separately.
+     * Identifies a macro or table, so that all its lines together count as one line. If some of its lines are missing
+     * from the kernel, each different reason counts as a further line.
      *
      * @param firstLine where the definition begins
      * @param missing why the line has no instructions, if it has none
@@ -75,7 +77,7 @@ final class SourceHunks {
 
     /** The new names of static functions whose bodies are unchanged, by their old names. */
     private Map<String, String> renamedFunctions() {
-        // A function that only the old file has was renamed if a function that only the new file has shares its body.
+        // A function counts as renamed if its name has vanished, and a function with a new name has the same body.
         Map<List<String>, String> addedByBody = new HashMap<>();
         after.functionsMissingFrom(before).forEach((name, body) -> addedByBody.put(body, name));
         Map<String, String> renames = new HashMap<>();
@@ -100,7 +102,8 @@ final class SourceHunks {
     }
 
     /**
-     * Whether a hunk has nothing but braces, labels or variables, for code that another hunk of its function changes.
+     * Whether a hunk only prepares for another hunk in the same function. This hunk must have nothing but braces,
+     * labels or declarations, and the other hunk must change real code.
      */
     private boolean onlySupportsOtherHunk(Series.Hunk hunk) {
         SourceFunction function = after.functionAt(hunk.newFirst()).orElse(null);
@@ -135,7 +138,7 @@ final class SourceHunks {
         return HunkProbes.ofDeletion(change, hunk, new Site(deletionLine(hunk), around.probe(), around.folded()));
     }
 
-    /** Whether an added line has the same tokens as one that the hunk deletes. */
+    /** Whether an added line has the same tokens as a line that the hunk deletes. */
     private boolean isOnlyReindented(Series.Hunk hunk, int line) {
         List<String> words = after.words(line, line);
         return IntStream.rangeClosed(hunk.oldFirst(), hunk.oldLast())
@@ -203,8 +206,8 @@ final class SourceHunks {
     }
 
     /**
-     * Returns the line at which a deletion is reported. That is the line before it, unless that line is a condition: a
-     * condition runs even if its block does not, so the line after the deletion is used.
+     * Returns the line at which a deletion is reported. Normally that is the line before the deletion. If that line is
+     * a condition, the line after the deletion is used instead, because a condition runs even when its block does not.
      */
     private int deletionLine(Series.Hunk hunk) {
         // For a hunk that adds no line, a diff gives the line before the deletion as the start.
