@@ -49,9 +49,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A design that a user has written as a Java class. The class implements one or more of {@link ArchHooks},
- * {@link PageTableHooks} and {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference
- * implementation.
+ * A design (an implementation under test) that a user has written as a Java class. The kernel calls the design's
+ * methods, which are called hooks. The class implements one or more of {@link ArchHooks}, {@link PageTableHooks} and
+ * {@link TagStorageHooks}, and runs under the core mm code of pagetwin's reference implementation.
  *
  * <p>The static methods load a design in three steps:
  *
@@ -75,12 +75,16 @@ public final class UserDesign implements Design {
     private final DesignConstructors.Call constructorCall;
 
     private final DesignLoader loader;
+    /** Detects static fields that a JUnit test has set in its own copy of the class, which this copy would not see. */
     private final TestStatics testStatics;
     private final List<Path> classpath;
     private final @Nullable DesignSource source;
     private final Inspector inspector;
+    /** Whether the design saves a page's tags when the page is unmapped, and not when it is written to swap. */
     private final boolean savesAtUnmap;
+    /** The value of {@link ArchHooks#scrubs}. */
     private final boolean scrubs;
+    /** Whether the design's code may call a trylock method. */
     private final boolean triesLocks;
 
     /** Whether the design's code asks for the CPU's break-before-make level, and so must be tested on every CPU. */
@@ -123,7 +127,7 @@ public final class UserDesign implements Design {
                         loader.loaded);
         testStatics.check();
         this.lineCoverage = loader.lineCoverage();
-        // The inspector's workloads check no tags, so what they ran is not tested.
+        // The inspector's workloads check no tags, so the lines that they have run must not count as covered.
         lineCoverage.reset();
     }
 
@@ -134,10 +138,10 @@ public final class UserDesign implements Design {
      * @param classpath where to look besides pagetwin itself: jar files and directories
      * @throws DesignException if there is no such class, or it is not a design
      * @throws Unsupported if the design has static state, or is not deterministic
-     * @throws BadInput if one of its properties is malformed
+     * @throws BadInput if a property that the design declares is malformed
      */
     public static UserDesign load(String name, List<Path> classpath) throws DesignException {
-        return load(name, classpath, /* source= */ null, /* test= */ null, /* learnsLeaks= */ true);
+        return load(name, classpath, /* source= */ null, /* testLoader= */ null, /* learnsLeaks= */ true);
     }
 
     /**
@@ -148,7 +152,7 @@ public final class UserDesign implements Design {
      */
     public static UserDesign load(DesignSource source, String parameters) throws DesignException {
         return load(
-                source.className() + parameters, source.classpath(), source, /* test= */ null, /* learnsLeaks= */ true);
+                source.className() + parameters, source.classpath(), source, /* testLoader= */ null, /* learnsLeaks= */ true);
     }
 
     /**
@@ -164,7 +168,7 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Reloads a class that a test has, without calling its hooks.
+     * Reloads a class that a JUnit test has already loaded, without calling its hooks.
      *
      * @throws DesignException as {@link #of(Class, List)} does
      */
@@ -189,8 +193,9 @@ public final class UserDesign implements Design {
         DesignOutput.intercept();
         Class<?> type;
         try {
+            // The static initialiser is the user's code too, so it gets a budget of work.
             HangDetector.begin();
-            type = Class.forName(className, true, loader);
+            type = Class.forName(className, /* initialize= */ true, loader);
         } catch (ClassNotFoundException e) {
             loader.closeJars();
             throw new DesignException("design " + name + ": " + MissingClass.explain(className, classpath));
@@ -231,7 +236,10 @@ public final class UserDesign implements Design {
         return Objects.requireNonNullElse(type.getClassLoader(), ClassLoader.getSystemClassLoader());
     }
 
-    /** Rejects a class that lacks a required hook, as one that was compiled for an earlier version of pagetwin may. */
+    /**
+     * Rejects a class that lacks a required hook. This happens if the class was compiled for an earlier version of
+     * pagetwin.
+     */
     private static void requireHooks(Class<?> type) throws DesignException {
         for (Method hook : type.getMethods()) {
             if (Modifier.isAbstract(hook.getModifiers()) && !Modifier.isAbstract(type.getModifiers())) {
@@ -244,7 +252,8 @@ public final class UserDesign implements Design {
     /** Describes an error during loading as the user's mistake, or rethrows it if it is pagetwin's own. */
     private static DesignException unloadable(String name, Throwable e) {
         Throwable failure = Thrown.caught(e);
-        if (Thrown.place(failure) == null && !(failure instanceof LinkageError)) {
+        boolean thrownInDesign = Thrown.place(failure) != null;
+        if (!thrownInDesign && !(failure instanceof LinkageError)) {
             // The design's code was not running, so the bug is pagetwin's.
             throw Thrown.rethrow(failure);
         }
@@ -252,7 +261,7 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Reloads a class that a test has, as {@link #load} would load it.
+     * Reloads a class that a JUnit test has already loaded, as {@link #load} would load it.
      *
      * @param parameters the arguments of its constructor
      * @throws DesignException if the class does not come from a file, implements no hooks, or cannot be instantiated
@@ -290,8 +299,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * Closes the jars of the class path, which Java would else go on reading after they are replaced. The design must
-     * not run afterwards.
+     * Closes the jars of the class path, since Java would otherwise keep reading their old contents after they are
+     * rebuilt. The design must not run afterwards.
      */
     public void closeJars() {
         loader.closeJars();
@@ -312,8 +321,8 @@ public final class UserDesign implements Design {
     }
 
     /**
-     * The class path on which another process can repeat what has run. A test's many jars are left out if none was
-     * needed.
+     * The class path with which another process can repeat this run. A JUnit test has many jars on its class path. They
+     * are left out if the design has needed no class from any jar.
      */
     public List<Path> classpath() {
         Stream<Path> inherited = ClassPath.of(loader.getParent()).stream()
@@ -326,7 +335,10 @@ public final class UserDesign implements Design {
         return lineCoverage;
     }
 
-    /** The names of the fields in which runs have left objects behind. A cluster's driver adds those of its workers. */
+    /**
+     * The names of the fields in which runs have left objects behind. On a cluster, the driver adds the names that its
+     * workers have found to this set.
+     */
     Set<String> fieldsWithLeftovers() {
         return inspector.fieldsWithLeftovers();
     }
@@ -412,8 +424,10 @@ public final class UserDesign implements Design {
         if (scrubs && !bounds.regions().isEmpty()) {
             return "scrubs() needs tag storage for every page";
         }
+        // Regions are the memory whose tag storage can also hold data. With Claim.ALWAYS, it is never used for data.
         boolean dynamicStorage = !bounds.regions().isEmpty() && bounds.profile().claim() != Profile.Claim.ALWAYS;
-        boolean runsPageTableHooks = sample instanceof PageTableHooks && bounds.cont() > 1;
+        boolean hasContpteBlocks = bounds.cont() > 1;
+        boolean runsPageTableHooks = sample instanceof PageTableHooks && hasContpteBlocks;
         boolean runsTagStorageHooks = sample instanceof TagStorageHooks && dynamicStorage;
         if (sample instanceof ArchHooks || runsPageTableHooks || runsTagStorageHooks) {
             return null;
@@ -505,7 +519,7 @@ public final class UserDesign implements Design {
      */
     @Override
     public Kernel boot(Bounds bounds) {
-        return boot(bounds, null);
+        return boot(bounds, /* recorder= */ null);
     }
 
     /**
@@ -523,7 +537,8 @@ public final class UserDesign implements Design {
             return boot(bounds, design, recorder);
         } catch (Throwable e) {
             Throwable failure = Thrown.caught(e);
-            if (Thrown.place(failure) == null) {
+            boolean thrownInDesign = Thrown.place(failure) != null;
+            if (!thrownInDesign) {
                 throw Thrown.rethrow(failure);
             }
             BadInput bad = new BadInput("design " + name() + ": does not boot, " + Thrown.describe(failure));
@@ -537,8 +552,9 @@ public final class UserDesign implements Design {
         List<Object> services = new ArrayList<>();
         DesignHooks calledHooks = recorder == null ? design : recorder.wrap(design, services::add);
         Paths paths = Wiring.paths(calledHooks, design.getClass(), services::add);
-        Kernel kernel = Reference.bootWithStaleTags(
-                bounds, calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile()), paths);
+        // A design without ArchHooks gets the reference's hooks for saving and restoring tags.
+        ArchHooks archHooks = calledHooks instanceof ArchHooks hooks ? hooks : Reference.hooks(bounds.profile());
+        Kernel kernel = Reference.bootWithStaleTags(bounds, archHooks, paths);
         services.add(kernel.tagAccess());
         services.add(kernel.geometry());
         inspector.attach(kernel, design, services);

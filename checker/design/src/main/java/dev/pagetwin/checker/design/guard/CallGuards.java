@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The run-time side of the guards, which keep a user's design from ending the process, blocking, or depending on
- * chance.
+ * The run-time side of the guards, which keep a user's design (the implementation under test) from ending the process,
+ * blocking, or depending on chance. A guard is code that runs in place of a call of the JDK, such as
+ * {@code System.exit}.
  *
  * <p>{@link #ALL} lists every {@link CallGuard}. {@link GuardWriter} and {@link CountingMethod} rewrite the design's
  * bytecode so that it calls the public methods of this class. They name those methods in strings.
@@ -31,7 +32,7 @@ public final class CallGuards {
 
     private CallGuards() {}
 
-    /** Fails the running hook, which has tried to end the process. */
+    /** Fails the running hook (a method of the design), which has tried to end the process. */
     private static Object exit(String method) {
         throw HangDetector.fail("calls " + method + " in");
     }
@@ -60,6 +61,7 @@ public final class CallGuards {
         @Nullable
         Object call(Object[] arguments) throws Throwable {
             GuardedCall call = new GuardedCall(method, original, Arrays.asList(arguments), place);
+            // If the user's subclass overrides the method, the call goes to the user's code and needs no guard.
             return call.isOverridden() ? call.proceed() : guard.replacement().run(call);
         }
     }
@@ -79,7 +81,7 @@ public final class CallGuards {
     }
 
     /**
-     * Called before a constructor or a field that is not deterministic.
+     * Called before the design uses something nondeterministic, such as {@code new Random()} or {@code System.in}.
      *
      * @throws RuntimeException always, to end the test without a verdict
      */
@@ -101,6 +103,7 @@ public final class CallGuards {
 
     /** Whether pagetwin's implementation has thrown this to reject a call by the design. */
     private static boolean isMisuseOfService(Throwable thrown) {
+        // The top frame of the stack trace tells who has thrown the exception.
         return (thrown instanceof IllegalStateException || thrown instanceof IllegalArgumentException)
                 && Stream.of(thrown.getStackTrace())
                         .limit(1)

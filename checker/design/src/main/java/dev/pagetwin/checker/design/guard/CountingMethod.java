@@ -9,8 +9,8 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Rewrites one method of a design so that the {@link HangDetector} can abort it. The detector gives each step a budget
- * of work, and the inserted calls use it up:
+ * Rewrites one method of a design (the implementation under test) so that the {@link HangDetector} can abort it. The
+ * detector gives each step a budget of work, and the inserted calls use it up:
  *
  * <ul>
  *   <li>Each backward jump and each return counts once, which ends endless loops and runaway recursion.
@@ -55,7 +55,10 @@ final class CountingMethod extends MethodVisitor {
         super.visitLabel(label);
     }
 
-    /** A catch block's code starts after its stack map frame. */
+    /**
+     * Inserts the call of {@code beforeCatch}. It goes here, since a catch block's code starts after its stack map
+     * frame.
+     */
     @Override
     public void visitFrame(int type, int localCount, Object[] locals, int stackCount, Object[] stack) {
         super.visitFrame(type, localCount, locals, stackCount, stack);
@@ -76,7 +79,8 @@ final class CountingMethod extends MethodVisitor {
 
     @Override
     public void visitInsn(int opcode) {
-        if (opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN) {
+        boolean isReturn = opcode >= Opcodes.IRETURN && opcode <= Opcodes.RETURN;
+        if (isReturn) {
             emitStaticCall(HangDetector.class, "count", "()V");
         }
         super.visitInsn(opcode);

@@ -24,13 +24,14 @@ import org.objectweb.asm.Type;
  *
  * <ol>
  *   <li>{@link GuardingMethod} replaces each call that has a {@link CallGuard} by an {@code invokedynamic}, which
- *       {@link CallGuards#link} connects to the guard. It also inserts a refusal before {@code new Random()},
- *       {@code System.in} and the like.
+ *       {@link CallGuards#link} connects to the guard. A guard is code that runs in place of a JDK method, such as
+ *       {@code System.exit}. This visitor also inserts a refusal, which is a call that ends the test, before
+ *       {@code new Random()}, {@code System.in} and the like.
  *   <li>{@link LockingMethod} reports monitors to the lock checks. Libraries skip this visitor.
  *   <li>{@link CountingMethod} counts the method's work, to detect hangs.
  * </ol>
  *
- * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and gets only the last of these.
+ * <p>A class file from before Java 7 cannot have {@code invokedynamic}, and passes only through {@link CountingMethod}.
  */
 public final class GuardWriter extends ClassVisitor {
     private static final String GUARDS = Type.getInternalName(CallGuards.class);
@@ -87,7 +88,7 @@ public final class GuardWriter extends ClassVisitor {
     public static byte[] rewrite(byte[] classFile, ClassLoader loader, Consumer<String> identityHashes) {
         ClassReader reader = new ClassReader(classFile);
         ClassWriter writer = new ClassWriter(reader, ClassWriter.COMPUTE_MAXS);
-        reader.accept(new GuardWriter(reader, writer, loader, identityHashes), 0);
+        reader.accept(new GuardWriter(reader, writer, loader, identityHashes), /* parsingOptions= */ 0);
         return writer.toByteArray();
     }
 
@@ -105,7 +106,7 @@ public final class GuardWriter extends ClassVisitor {
         if (!hasInvokeDynamic) {
             return counting;
         }
-        // The lock checks cover only the user's monitors, not those inside a library.
+        // The lock checks cover only the user's monitors, not the monitors inside a library.
         MethodVisitor locking = inLibrary
                 ? counting
                 : new LockingMethod(counting, original.getClassName(), sourceFile, access, name, descriptor);
@@ -113,28 +114,31 @@ public final class GuardWriter extends ClassVisitor {
     }
 
     /**
-     * The descriptor of a static method that can stand for the given one. An instance method gets its receiver as the
-     * first parameter, and a constructor returns the new object.
+     * The descriptor of a static method that can stand for the given method. An instance method gets its receiver as
+     * the first parameter, and a constructor returns the new object.
      */
     private static String staticDescriptor(Handle method, Type receiver) {
         return switch (method.getTag()) {
             case Opcodes.H_INVOKESTATIC -> method.getDesc();
             case Opcodes.H_NEWINVOKESPECIAL ->
                 Type.getMethodDescriptor(receiver, Type.getArgumentTypes(method.getDesc()));
+            // Insert the receiver after the opening parenthesis of the descriptor.
             default -> "(" + receiver.getDescriptor() + method.getDesc().substring(1);
         };
     }
 
-    /** The message if the method is a constructor that is not deterministic; else null. */
+    /**
+     * Returns the error message for a nondeterministic constructor, such as {@code new Random()}, and otherwise null.
+     */
     private static @Nullable String refusal(Handle method) {
         String owner = method.getOwner();
-        String needed = Refusals.CONSTRUCTORS.get(owner);
-        if (needed == null
+        String remedy = Refusals.CONSTRUCTORS.get(owner);
+        if (remedy == null
                 || !method.getName().equals("<init>")
                 || !method.getDesc().equals("()V")) {
             return null;
         }
-        return Refusals.message("new " + owner.substring(owner.lastIndexOf('/') + 1) + "()", needed);
+        return Refusals.message("new " + owner.substring(owner.lastIndexOf('/') + 1) + "()", remedy);
     }
 
     /** Redirects the guarded calls of one method. See the comment of the outer class. */
@@ -222,6 +226,7 @@ public final class GuardWriter extends ClassVisitor {
                     && constants[LAMBDA_BODY] instanceof Handle method
                     && (guards.find(method).isPresent() || refusal(method) != null)) {
                 Type[] captured = Type.getArgumentTypes(descriptor);
+                // A bound reference, such as lock::lock, captures its receiver.
                 Type receiver = captured.length > 0 ? captured[0] : Type.getObjectType(method.getOwner());
                 changed[LAMBDA_BODY] = addLambda(method, staticDescriptor(method, receiver));
             }
@@ -229,14 +234,15 @@ public final class GuardWriter extends ClassVisitor {
         }
 
         /**
-         * Adds a static method to the class that only calls the given method or constructor, and returns its handle.
-         * The new method passes through the same visitors as all others.
+         * Adds a static method to the class, and returns the new method's handle. Its body only calls the given method
+         * or constructor. The new method passes through the same visitors as all others.
          */
         @SuppressWarnings("nullness:argument") // ASM takes null for no signature and no exceptions
         private Handle addLambda(Handle method, String descriptor) {
             String name = "lambda$" + methodName.replaceAll("[<>]", "") + "$guarded" + addedLambdas++;
             MethodVisitor body = visitMethod(
-                    Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC, name, descriptor, null, null);
+                    Opcodes.ACC_PRIVATE | Opcodes.ACC_STATIC | Opcodes.ACC_SYNTHETIC, name, descriptor,
+                    /* signature= */ null, /* exceptions= */ null);
             Label start = new Label();
             body.visitCode();
             body.visitLabel(start);
@@ -253,6 +259,7 @@ public final class GuardWriter extends ClassVisitor {
             body.visitMethodInsn(
                     opcode(method), method.getOwner(), method.getName(), method.getDesc(), method.isInterface());
             body.visitInsn(Type.getReturnType(descriptor).getOpcode(Opcodes.IRETURN));
+            // ASM computes the real sizes.
             body.visitMaxs(0, 0);
             body.visitEnd();
             boolean inInterface = (original.getAccess() & Opcodes.ACC_INTERFACE) != 0;

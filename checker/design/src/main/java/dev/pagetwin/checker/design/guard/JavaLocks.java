@@ -12,15 +12,17 @@ import java.util.function.UnaryOperator;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Tracks the locks that one instance of a Java design takes, and checks them against the {@link LockRules}: a hook must
- * return with no lock held, and locks must be taken in one order.
+ * Tracks the locks that one instance of a Java design takes, and checks them against the {@link LockRules}: a hook (a
+ * method of the design that the kernel calls) must return with no lock held, and locks must be taken in one order.
  *
- * <p>The checker runs each step inside {@link #inStep}, which makes this object the current one of its thread. The
- * design's rewritten code reports its locking to the static methods, which pass it on to the current object. Outside a
- * step they do nothing, because the checker's own queries of the design do not stand for kernel code.
+ * <p>The checker runs each step inside {@link #inStep}, which stores this object in a thread-local variable. The
+ * design's rewritten code reports its locking to the static methods, which pass the reports on to the object in that
+ * variable. Outside a step they do nothing, because the checker's own queries of the design do not stand for kernel
+ * code.
  *
- * <p>There are two kinds of lock: explicit ones from {@code java.util.concurrent}, and the monitors of
- * {@code synchronized}. The exit from a monitor is not reported. Instead, the JVM is asked which are still held.
+ * <p>There are two kinds of lock: explicit locks from {@code java.util.concurrent}, and the monitors of
+ * {@code synchronized}. The exit from a monitor is not reported. Instead, the JVM is asked which monitors are still
+ * held.
  */
 public final class JavaLocks implements StepGuard {
     private static final ThreadLocal<@Nullable JavaLocks> IN_STEP = new ThreadLocal<>();
@@ -31,7 +33,8 @@ public final class JavaLocks implements StepGuard {
     /**
      * A lock, compared by identity.
      *
-     * @param monitor whether this stands for the object's monitor, which is another lock than a {@code Lock} itself
+     * @param monitor whether this stands for the object's monitor, and not for the object as a {@code Lock}. The two
+     *     are separate locks
      */
     public record Key(Object object, boolean monitor) {
         @Override
@@ -61,11 +64,12 @@ public final class JavaLocks implements StepGuard {
     /**
      * Runs a step, in which the locks that this thread takes belong to this design. Returns its result.
      *
-     * @throws LockRules.Violation if a lock is held afterwards. A hook of pagetwin's own base class can leave one,
-     *     through a method that the design overrides
+     * @throws LockRules.Violation if a lock is held afterwards. This can happen despite {@link #hookReturns}: a hook of
+     *     pagetwin's own base class may call a method that the design overrides, and that method may leave a lock held
      */
     @Override
     public long inStep(LongSupplier step) {
+        // Start with no lock held, even if the previous step was aborted.
         rules.releaseIf(taken -> true);
         IN_STEP.set(this);
         try {
@@ -115,7 +119,8 @@ public final class JavaLocks implements StepGuard {
         JavaLocks locks = IN_STEP.get();
         if (locks != null) {
             Key key = new Key(locks.wholeLock.apply(lock), /* monitor= */ false);
-            locks.acquire(new Taken(key, place, shared || lock instanceof ReentrantReadWriteLock.ReadLock), waits);
+            boolean isForReading = shared || lock instanceof ReentrantReadWriteLock.ReadLock;
+            locks.acquire(new Taken(key, place, isForReading), waits);
         }
     }
 
@@ -134,6 +139,7 @@ public final class JavaLocks implements StepGuard {
         if (locks != null && object != null) {
             Key key = new Key(object, /* monitor= */ true);
             locks.dropExitedMonitors();
+            // Monitors are reentrant, so only the first entry counts.
             if (!locks.rules.holds(key)) {
                 locks.acquire(new Taken(key, place, /* shared= */ false), /* waits= */ true);
             }
@@ -163,7 +169,10 @@ public final class JavaLocks implements StepGuard {
         return taken.lock() instanceof Key key && !key.monitor();
     }
 
-    /** Whether the stack has another of the user's methods besides the one that is returning. */
+    /**
+     * Whether the returning method was called by the user's code. The stack then has at least two frames of the user's
+     * code.
+     */
     private static boolean isCalledByDesign() {
         long userFrames = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE)
                 .walk(frames -> frames.filter(frame -> Thrown.isForeign(frame.getDeclaringClass()))

@@ -29,8 +29,9 @@ import java.util.stream.BaseStream;
 
 /**
  * The guards for the JDK methods whose effect differs from run to run: random numbers, clocks, threads and input. A
- * design must be deterministic, or its counterexamples would not replay. So the first such call ends the test without a
- * verdict, and the message says what to use instead.
+ * guard is code that runs in place of such a method. A design (the implementation under test) must be deterministic, or
+ * its counterexamples would not replay. So the first such call ends the test without a verdict, and the message says
+ * what to use instead.
  */
 final class Refusals {
     // What the design should use instead. Each text completes "the design ... needs".
@@ -49,6 +50,7 @@ final class Refusals {
             "java/util/Date", COUNTER,
             "java/util/GregorianCalendar", COUNTER);
 
+    /** Each pattern matches a method's name, or its name with the JVM descriptors of its parameters. */
     static final List<CallGuard> GUARDS = List.of(
             guard(Math.class, "random", SEED),
             guard(StrictMath.class, "random", SEED),

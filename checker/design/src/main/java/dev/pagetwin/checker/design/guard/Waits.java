@@ -27,8 +27,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The guards for the JDK's blocking methods. A design runs in one thread, so nothing could ever end a wait. A call that
- * can return at once is made as usual. For any other, no real time passes:
+ * The guards for the JDK's blocking methods. A guard is code that runs in place of such a method. A design (the
+ * implementation under test) runs in one thread, so nothing could ever end a wait. A call that can return at once is
+ * made as usual. For a call that would block, no real time passes:
  *
  * <ul>
  *   <li>Without a timeout, the call is reported as a hang.
@@ -46,13 +47,15 @@ final class Waits {
     private static final int PAUSE_COST = 100;
 
     /**
-     * How often a static lock must be seen held while no thread runs a hook, before it counts as abandoned. Once is not
-     * enough, since a hook may start or end between the look at the lock and the look at the threads.
+     * A lock in a static field counts as abandoned after this many idle samples. A sample is idle if the lock is held
+     * although no thread is running the design's code. One idle sample is not enough, since the design's code may start
+     * or end between the check of the lock and the check of the threads.
      */
     private static final int IDLE_SAMPLES_UNTIL_ABANDONED = 100;
 
     private static final int SAMPLE_MILLIS = 10;
 
+    /** {@code call.count()} is the call's int argument, such as a number of permits or a phase. */
     static final List<CallGuard> GUARDS = List.of(
             blocksUnless(
                     Semaphore.class,
@@ -107,10 +110,11 @@ final class Waits {
     /** Whether a call of a stamped lock would wait. */
     static boolean blocks(StampedLock lock, GuardedCall call) {
         String name = call.method().getName();
-        if (name.startsWith("readLock") || name.equals("tryReadLock") && call.hasTimeout()) {
+        boolean reads = name.startsWith("readLock") || (name.equals("tryReadLock") && call.hasTimeout());
+        if (reads) {
             return lock.isWriteLocked();
         }
-        boolean writes = name.startsWith("writeLock") || name.equals("tryWriteLock") && call.hasTimeout();
+        boolean writes = name.startsWith("writeLock") || (name.equals("tryWriteLock") && call.hasTimeout());
         return writes && (lock.isWriteLocked() || lock.isReadLocked());
     }
 
@@ -158,8 +162,9 @@ final class Waits {
     private static @Nullable Object acquire(GuardedCall call) throws Throwable {
         AbstractQueuedSynchronizer synchronizer = (AbstractQueuedSynchronizer) call.receiver();
         boolean acquired = call.method().getName().contains("Shared")
-                ? synchronizer.tryAcquireSharedNanos(call.count(), 0)
-                : synchronizer.tryAcquireNanos(call.count(), 0);
+                ? synchronizer.tryAcquireSharedNanos(call.count(), /* nanosTimeout= */ 0)
+                : synchronizer.tryAcquireNanos(call.count(), /* nanosTimeout= */ 0);
+        // The guarded methods are void, so success returns null.
         return acquired ? null : block(call);
     }
 
@@ -179,8 +184,9 @@ final class Waits {
     }
 
     /**
-     * Really waits for a reentrant lock. If such a lock is not available, another thread holds it. So it must be
-     * static, and shared with a run in another thread of the search. {@link #runsHook} names this method in a string.
+     * Really waits for a reentrant lock. A reentrant lock is unavailable only if another thread holds it. That means
+     * that the lock is in a static field, and that a parallel run of the search is using it. {@link #runsHook} names
+     * this method in a string.
      */
     private static void waitForOtherRun(Lock lock) throws InterruptedException {
         int idleSamples = 0;

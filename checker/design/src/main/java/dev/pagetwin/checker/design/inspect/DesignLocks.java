@@ -16,8 +16,8 @@ import java.util.concurrent.locks.AbstractOwnableSynchronizer;
  * {@code buckets[3].lock}.
  *
  * <p>The paths serve two purposes. They name a lock in a message. They also let an exhaustive search save and load the
- * lock orders seen so far, which record that one lock was taken while others were held, as in lockdep. Loading a state
- * replaces all lock objects by copies, but their paths stay the same.
+ * lock orders seen so far. As in lockdep, a lock order records that one lock was taken while other locks were held.
+ * Loading a state replaces all lock objects by copies, but their paths stay the same.
  */
 final class DesignLocks {
     private static final int HASH_MULTIPLIER = 1_000_003;
@@ -46,8 +46,8 @@ final class DesignLocks {
 
     /**
      * Returns one common object for a read-write lock and its read and write halves, and any other lock unchanged. A
-     * half has no getter for its lock, but all three refer to the same internal synchronizer, which serialisation
-     * reveals.
+     * half has no getter for its whole lock. But the lock and both halves refer to the same internal synchronizer,
+     * which this method finds by serialising the object.
      */
     private Object wholeLock(Object lock) {
         if (!ReadWriteLocks.covers(lock.getClass())) {
@@ -89,7 +89,8 @@ final class DesignLocks {
     }
 
     /**
-     * Appends the lock orders to the design's saved words. Those of a lock that nothing refers to any more are dropped.
+     * Appends the lock orders to the design's saved state, which is an array of longs. If the design no longer refers
+     * to a lock, the orders of that lock are dropped.
      */
     long[] save(long[] words) {
         Map<Key, String> paths = locks.rules().orders().isEmpty() ? Map.of() : paths();
@@ -115,7 +116,8 @@ final class DesignLocks {
         if (byId.isEmpty()) {
             paths().forEach((lock, path) -> byId.put(id(lock, path), lock));
         }
-        // The design's own load may have left a lock out.
+        // If the design has its own load method, that method may not have restored the lock. A dummy then stands for
+        // it.
         return byId.computeIfAbsent(id, unknown -> new Key(new Object(), /* monitor= */ false));
     }
 

@@ -23,7 +23,7 @@ import org.eclipse.collections.api.block.HashingStrategy;
  */
 final class EclipseTable {
     /**
-     * Matches the tables' class names, such as those of {@code UnifiedMap}, {@code IntHashSet} and
+     * Matches the tables' class names, such as {@code UnifiedMap}, {@code IntHashSet} and
      * {@code IntObjectHashMap}.
      */
     private static final Pattern NAMES = Pattern.compile(
@@ -53,7 +53,7 @@ final class EclipseTable {
                 .orElseThrow();
     }
 
-    /** Null if the class is no such table. */
+    /** Returns null if the class is not a hash table of Eclipse Collections. */
     static @Nullable EclipseTable of(Class<?> type) {
         return BY_CLASS.get(type).orElse(null);
     }
@@ -68,12 +68,13 @@ final class EclipseTable {
         List<TableEntry> entries = new ArrayList<>();
         if (isMap) {
             for (Object pair : (Iterable<?>) get(table, "keyValuesView")) {
+                // In a pair of this library, getOne is the key and getTwo is the value.
                 entries.add(new TableEntry(get(pair, "getOne"), get(pair, "getTwo")));
             }
         } else {
             Object elements = get(table, "toArray");
             for (int i = 0; i < Array.getLength(elements); i++) {
-                entries.add(new TableEntry(Array.get(elements, i), null));
+                entries.add(new TableEntry(Array.get(elements, i), /* value= */ null));
             }
         }
         return entries;

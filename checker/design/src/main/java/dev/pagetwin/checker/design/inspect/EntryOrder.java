@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * table. An exhaustive search compares saved states byte by byte, so equal tables must be written in the same order.
  *
  * <p>Entries are sorted by a hash of the key's contents. Two keys can have equal contents, such as two buffers with the
- * same tags. Such a tie is broken by a hash of the paths that lead from the design to each key.
+ * same tags. Those keys are then sorted by a hash of the paths of references that lead from the design to each key.
  */
 final class EntryOrder {
     private static final int PATH_MULTIPLIER = 31;
@@ -22,7 +22,8 @@ final class EntryOrder {
     private final Object design;
 
     /**
-     * For each object, the sum of the hashes of all paths to it. Computed only when two keys of the current state tie.
+     * For each object, the sum of the hashes of all paths to it. Computed only when two keys of the current state have
+     * the same content hash.
      */
     private final Map<Object, Long> pathHashes = new IdentityHashMap<>();
 
@@ -67,6 +68,7 @@ final class EntryOrder {
             for (Object parent : level) {
                 long parentHash = pathHashes.getOrDefault(parent, 0L);
                 children(parent, (child, label) -> {
+                    // Skip objects that are not part of the design's state.
                     if (child != null && !ObjectGraph.isOutside(child, design)) {
                         // SplittableRandom only serves to mix the bits.
                         long childHash = new SplittableRandom(PATH_MULTIPLIER * parentHash + label).nextLong();
@@ -82,8 +84,9 @@ final class EntryOrder {
     }
 
     /**
-     * Visits each child of an object with a number that identifies the edge to it: the child's position or, in a hash
-     * table, the hash of the other half of its entry.
+     * Visits each object that the parent refers to, with a label: a number that identifies the reference. Usually the
+     * label is the child's position. A hash table has no stable positions. There, a value is labelled with the hash of
+     * its key, and a key with the inverted hash of its value.
      */
     private void children(Object parent, ObjLongConsumer<@Nullable Object> visitor) {
         long[] position = {0};

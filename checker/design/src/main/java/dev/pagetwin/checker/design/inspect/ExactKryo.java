@@ -52,11 +52,12 @@ import java.util.function.Function;
 
 /**
  * A configuration of the Kryo serialisation library that either copies an object exactly or refuses it.
- * {@link FieldCopier} uses it to save and load a design's state in an exhaustive search.
+ * {@link FieldCopier} uses it to save and load the state of a design (the implementation under test) in an exhaustive
+ * search.
  *
- * <p>Plain Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a map. A
- * search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can be
- * copied, and any other class throws a {@link KryoException}.
+ * <p>By default, Kryo silently drops transient fields, the fields of a collection's subclass and the access order of a
+ * map. A search on such copies could pass a wrong design. So {@link #getDefaultSerializer} lists the classes that can
+ * be copied, and any other class throws a {@link KryoException}.
  *
  * <p>The search also compares states by their bytes. So hash tables are written in a fixed order, which
  * {@link EntryOrder} gives.
@@ -117,7 +118,7 @@ final class ExactKryo extends Kryo {
         super(new MapReferenceResolver() {
             @Override
             public boolean useReferences(Class type) {
-                // Strings are written by value, so that it does not matter whether equal ones are the same object.
+                // Strings are written by value, so that it does not matter whether equal strings are the same object.
                 return type != String.class && super.useReferences(type);
             }
         });
@@ -202,6 +203,7 @@ final class ExactKryo extends Kryo {
         if (hasOnlyOwnFields(type) && LibraryCollections.covers(type)) {
             return collections;
         }
+        // An ordinary class is copied field by field, unless it is an iterator or view that checks a modCount.
         if (hasOnlyOwnFields(type) && !LibraryCollections.watchesModCount(type)) {
             FieldSerializer.FieldSerializerConfig config = new FieldSerializer.FieldSerializerConfig();
             config.setSerializeTransient(true);
@@ -269,13 +271,14 @@ final class ExactKryo extends Kryo {
      */
     private void writeBytes(Output out, byte[] bytes) {
         out.writeBoolean(buffers.isAllocated(bytes));
-        out.writeVarInt(bytes.length, true);
+        out.writeVarInt(bytes.length, /* optimizePositive= */ true);
         out.writeBytes(bytes);
     }
 
     private byte[] readBytes(Input in) {
-        byte[] allocated = in.readBoolean() ? buffers.allocateTagStorage() : null;
-        int length = in.readVarInt(true);
+        boolean isTagBuffer = in.readBoolean();
+        byte[] allocated = isTagBuffer ? buffers.allocateTagStorage() : null;
+        int length = in.readVarInt(/* optimizePositive= */ true);
         byte[] bytes = allocated == null ? new byte[length] : allocated;
         in.readBytes(bytes);
         return bytes;
@@ -292,7 +295,7 @@ final class ExactKryo extends Kryo {
 
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private void writeEntries(Output out, List<TableEntry> entries) {
-        out.writeVarInt(entries.size(), true);
+        out.writeVarInt(entries.size(), /* optimizePositive= */ true);
         for (TableEntry entry : entries) {
             writeClassAndObject(out, entry.key());
             writeClassAndObject(out, entry.value());
@@ -307,8 +310,9 @@ final class ExactKryo extends Kryo {
 
     private Object readTable(Input in, EclipseTable type) {
         Object table = type.create(readClassAndObject(in));
+        // Register the table before its entries are read, since an entry may refer back to it.
         reference(table);
-        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
             type.add(table, new TableEntry(readClassAndObject(in), readClassAndObject(in)));
         }
         return table;
@@ -319,7 +323,7 @@ final class ExactKryo extends Kryo {
                 ? new LinkedHashMap<>(DEFAULT_CAPACITY, DEFAULT_LOAD_FACTOR, /* accessOrder= */ in.readBoolean())
                 : newInstance(type);
         reference(map);
-        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
             map.put(readClassAndObject(in), readClassAndObject(in));
         }
         return map;
@@ -339,14 +343,14 @@ final class ExactKryo extends Kryo {
 
     @SuppressWarnings("nullness:argument") // Kryo writes null too
     private void writeSet(Output out, Set<Object> set) {
-        out.writeVarInt(set.size(), true);
+        out.writeVarInt(set.size(), /* optimizePositive= */ true);
         order.sorted(set).forEach(entry -> writeClassAndObject(out, entry.key()));
     }
 
     private Set<Object> readSet(Input in) {
         Set<Object> set = new HashSet<>();
         reference(set);
-        for (int remaining = in.readVarInt(true); remaining > 0; remaining--) {
+        for (int remaining = in.readVarInt(/* optimizePositive= */ true); remaining > 0; remaining--) {
             set.add(readClassAndObject(in));
         }
         return set;

@@ -33,8 +33,8 @@ final class FieldCopier {
     private final Output out = new Output(/* bufferSize= */ 256, /* maxBufferSize= */ -1);
 
     /**
-     * The shared objects. Every instance of a design lists its own in the same order, so a number means the same to
-     * all.
+     * The shared objects. Kryo writes the index in this list in place of the object. Every instance of a design builds
+     * the list in the same order, so an index means the same in every instance.
      */
     private final List<Object> shared = new ArrayList<>();
 
@@ -50,18 +50,18 @@ final class FieldCopier {
         this.design = design;
         this.fields = fields;
         this.kryo = new ExactKryo(design, buffers);
-        List<Object> initial = new ArrayList<>();
-        fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> initial.add(object)));
+        List<Object> objectsAtBoot = new ArrayList<>();
+        fields.forEach(field -> ObjectGraph.walk(design, field, (place, object) -> objectsAtBoot.add(object)));
         share(design);
         services.forEach(this::share);
         Set<Class<?>> types = new LinkedHashSet<>(classes);
-        initial.forEach(object -> types.add(object.getClass()));
+        objectsAtBoot.forEach(object -> types.add(object.getClass()));
         for (Class<?> type : types) {
             kryo.register(type);
             StaticState.fields(type)
                     .forEach(field -> ObjectGraph.walk(design, field, (place, constant) -> share(constant)));
         }
-        initial.stream().filter(this::isStatelessLambda).forEach(this::share);
+        objectsAtBoot.stream().filter(this::isStatelessLambda).forEach(this::share);
     }
 
     private void share(@Nullable Object object) {
@@ -81,14 +81,16 @@ final class FieldCopier {
     }
 
     /**
-     * Whether the object is a lambda or a JDK comparator that captures only shared objects and values. Any other one
-     * cannot be shared: after a load, it would still refer to the originals of the copied objects.
+     * Whether the object is a lambda or a JDK comparator that captures only shared objects and values. A lambda that
+     * captures anything else cannot be shared: after a load, it would still refer to the originals of the copied
+     * objects.
      */
     private boolean isStatelessLambda(Object object) {
         Class<?> type = object.getClass();
         if (ObjectGraph.isJdk(type)) {
             return object instanceof Comparator && object instanceof Serializable && capturesNoState(object);
         }
+        // The class of a lambda is hidden, and its fields hold what the lambda captures.
         return type.isHidden()
                 && ObjectGraph.fields(type).stream()
                         .allMatch(field -> isSharedOrValue(ObjectGraph.read(field, object)));
@@ -105,14 +107,15 @@ final class FieldCopier {
     /** @throws Unsupported if a field holds something that cannot be copied exactly */
     long[] save() {
         // Writing a library's collection may make it cache a view, such as its key set, which changes its fields. So
-        // write again until no new view appears. Only then are equal states saved alike.
+        // write again until no new view appears. Only then do equal states give equal bytes.
         int previousCollections = 0;
         int collections = write();
         while (collections > previousCollections) {
             previousCollections = collections;
             collections = write();
         }
-        long[] words = new long[(out.position() + Long.BYTES - 1) / Long.BYTES];
+        int wordsRoundedUp = (out.position() + Long.BYTES - 1) / Long.BYTES;
+        long[] words = new long[wordsRoundedUp];
         // Pad the last word with zeros.
         out.writeLong(0);
         ByteBuffer.wrap(out.getBuffer()).asLongBuffer().get(words);

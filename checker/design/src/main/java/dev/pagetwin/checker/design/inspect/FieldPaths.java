@@ -23,7 +23,10 @@ final class FieldPaths {
     static final Comparator<String> ORDER =
             Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
-    /** The longest path that is continued. Deeper objects, such as the nodes of a long list, are numbered instead. */
+    /**
+     * A path of more characters than this is not extended. Deeper objects, such as the nodes of a long list, get a
+     * number instead, as in {@code head...#57}.
+     */
     private static final int MAX_PATH = 100;
 
     private static final int ENTRIES_NAMED = 4;
@@ -52,7 +55,8 @@ final class FieldPaths {
     }
 
     /**
-     * Names the first few objects at these places of a field, such as {@code saved[3], saved[7]}, for a leak report.
+     * Names the first few objects that are at the given places below a field, such as {@code saved[3], saved[7]}, for a
+     * leak report.
      */
     static String entriesAt(Object design, Field field, List<ObjectGraph.Place> places) {
         Set<Object> objects = ObjectGraph.identitySet();
@@ -76,8 +80,8 @@ final class FieldPaths {
                 }
                 return true;
             }
-            // Print the object's fields too: an index in a list says little, but a field may name the slot. The path of
-            // a set's member already shows them.
+            // Print the object's fields too: an index in a list says little, but a field may name the slot. A set's
+            // member is an exception, since its path already shows its fields.
             boolean isSetMember = path.endsWith("}");
             boolean describe = !isSetMember && ObjectText.hasFields(object);
             entries.putIfAbsent(path, describe ? " = " + ObjectText.of(object) : "");
@@ -95,9 +99,11 @@ final class FieldPaths {
             ObjectGraph.fields(object.getClass())
                     .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
         } else if (isTable(object)) {
-            TableEntry.of(object)
-                    .forEach(entry ->
-                            visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value()));
+            for (TableEntry entry : TableEntry.of(object)) {
+                // The entry of a set has only a key.
+                visitor.accept(suffix(entry), entry.value() == null ? entry.key() : entry.value());
+            }
+            // A subclass of a table may have fields of its own.
             ObjectGraph.addedFields(object)
                     .forEach(field -> visitor.accept("." + field.getName(), ObjectGraph.read(field, object)));
         } else if (object instanceof BitSet bits) {

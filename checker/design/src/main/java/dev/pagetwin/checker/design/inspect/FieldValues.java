@@ -13,8 +13,9 @@ import java.util.stream.Stream;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A snapshot of all values below a design's fields, by their {@linkplain FieldPaths paths}. The trace of a failure
- * takes one before and one after each hook, and shows the differences.
+ * A snapshot of all values below a design's fields, by their {@linkplain FieldPaths paths}. A design is the
+ * implementation under test, and a hook is one of its methods. The trace of a failure takes a snapshot before and after
+ * each hook, and shows the differences.
  */
 public final class FieldValues {
     /** More changed elements of an array than this are shown as one range. */
@@ -32,7 +33,8 @@ public final class FieldValues {
             try {
                 FieldPaths.walk(design, field, copy::add);
             } catch (RuntimeException | AssertionError e) {
-                // A library's collection may call the design's code, and the report must not change the run.
+                // Iterating a library's collection may call the design's code, which may throw. That must not end the
+                // run.
                 copy.values.put(field.getName(), "unreadable (" + e.getClass().getSimpleName() + ")");
             }
         }

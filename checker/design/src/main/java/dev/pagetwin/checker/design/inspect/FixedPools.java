@@ -14,12 +14,13 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 
 /**
- * Finds the places where a design runs an allocator of its own over fixed memory, such as a slab with a bitmap. A leak
- * there changes no count of Java objects, so {@link LeakRule} cannot see it, and the design must check it itself.
+ * Finds the places where a design (the implementation under test) runs an allocator of its own over fixed memory, such
+ * as a slab with a bitmap. A {@link Place} is a field of the design, with a path below that field. A leak there changes
+ * no count of Java objects, so {@link LeakRule} cannot see it, and the design must check it itself.
  *
- * <p>An array that is indexed by a key, a slot or an address, is harmless: each key has its own cell, so nothing can
- * leak. To tell the two apart, the same pages are swapped out on several new instances of the design, with one thing
- * changed each time. A place belongs to an allocator in two cases:
+ * <p>An array that is indexed by a key (a swap slot or an address) is harmless: each key has its own cell, so nothing
+ * can leak. To tell such an array from an allocator, the same pages are swapped out on several new instances of the
+ * design, with one thing changed each time. A place belongs to an allocator in two cases:
  *
  * <ul>
  *   <li>The place is the memory that is handed out: it depends on the tags, and also on the order of the pages.
@@ -31,8 +32,8 @@ final class FixedPools {
     private static final int PAGES = 64;
 
     /**
-     * A pool needs more {@linkplain PlaceContents#marks marks} than this to track its pages. A place with fewer has
-     * only counters, or an entry for each process or frame.
+     * A pool needs more marks than this to track its pages. {@link PlaceContents#marks} measures how much data a place
+     * holds. A place with fewer marks has only counters, or an entry for each process or frame.
      */
     private static final int FEW_MARKS = 7;
 
@@ -52,8 +53,8 @@ final class FixedPools {
     /**
      * Returns the places that belong to an allocator of the design.
      *
-     * @param canBeFull whether the design has ever refused a page. It then cannot have a cell for each key, and even a
-     *     counter can leak
+     * @param canBeFull whether the design has ever refused a page. Such a design has a limited capacity, and so has no
+     *     cell for each key. Even a wrong counter can then lose capacity
      */
     static Set<Place> of(Supplier<ArchHooks> designs, boolean canBeFull) {
         Set<Place> pools = new HashSet<>();
@@ -65,7 +66,8 @@ final class FixedPools {
 
     private Set<Place> find(boolean canBeFull) {
         IntUnaryOperator ascending = IntUnaryOperator.identity();
-        // The last pages keep their order, so that a scratch buffer ends the same.
+        // The last pages keep their order, so that a scratch buffer, which holds the last page's tags, is not mistaken
+        // for a pool.
         IntUnaryOperator firstHalfReversed = i -> i < PAGES / 2 ? PAGES / 2 - 1 - i : i;
         Map<Place, PlaceContents> baseline = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ 0);
         Map<Place, PlaceContents> otherTags = swapOut(PAGES, ascending, /* firstKey= */ 0, /* firstSeed= */ PAGES);
@@ -90,7 +92,7 @@ final class FixedPools {
     }
 
     /**
-     * Swaps pages out on a new instance of the design, and returns what that then holds.
+     * Swaps pages out on a new instance of the design, and returns the contents of each place afterwards.
      *
      * @param order gives the number of the page that is swapped out at each position
      * @param firstKey the slot and address of page 0. Page n has this plus n

@@ -33,22 +33,23 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.list.mutable.primitive.LongArrayList;
 
 /**
- * Analyses the class of a user's design once, and then watches each instance that runs. {@code UserDesign} has one
- * inspector, which all threads share.
+ * Analyses the class of a user's design (the implementation under test) once, and then watches each instance that runs.
+ * {@code UserDesign} has one inspector, which all threads share.
  *
- * <p>The constructor refuses changing static fields ({@link StaticState}), finds the design's {@code @Always} and
- * {@code @Sometimes} methods ({@link PropertyMethods}), and learns where the design keeps saved tags
- * ({@link LeakRule}).
+ * <p>The constructor refuses a design whose static fields change ({@link StaticState}), finds the design's
+ * {@code @Always} and {@code @Sometimes} methods ({@link PropertyMethods}), and learns where the design keeps saved
+ * tags ({@link LeakRule}).
  *
  * <p>{@link #attach} then gives each booted kernel a wrapper of its design. The wrapper checks for leaks, evaluates
  * those methods, and saves and loads the design's state for an exhaustive search.
  *
- * <p>The other public methods say what all this means for the verdict: {@link #untested} prevents a PASS, while
- * {@link #notes} and {@link #reservations} only accompany one.
+ * <p>The other public methods say what all this means for the verdict: anything in {@link #untested} prevents a PASS.
+ * The {@link #notes} and the {@link #reservations} (caveats about leaks) are only printed with a PASS.
  */
 public final class Inspector {
     /**
-     * The swap-outs in {@link #findEndlessField}. A field with a new value after each of them is taken to be unbounded.
+     * The number of swap-outs in {@link #findEndlessField}. A field with a new value after each of them is taken to be
+     * unbounded.
      */
     private static final int ROUNDS = 1_100;
 
@@ -123,6 +124,7 @@ public final class Inspector {
             Class<?> declarerOfSave =
                     design.canSave() ? design.getClass().getMethod("save").getDeclaringClass() : Object.class;
             return ObjectGraph.fields(design.getClass()).stream()
+                    // Leave out the fields of the declaring class and of its superclasses.
                     .filter(field -> !field.getDeclaringClass().isAssignableFrom(declarerOfSave))
                     .toList();
         } catch (NoSuchMethodException e) {
@@ -135,7 +137,7 @@ public final class Inspector {
         return sometimes.names();
     }
 
-    /** The notes of a PASS on leaks and the design's own properties. */
+    /** The notes to print with a PASS. They say where leaks were looked for, and name the design's own properties. */
     public List<String> notes() {
         List<String> notes = new ArrayList<>(
                 leaks == null
@@ -152,9 +154,9 @@ public final class Inspector {
 
     /** The fields in which the {@link LeakRule} cannot tell a leak from a pool. */
     private List<Field> fieldsWithPossibleLeaks() {
-        Set<Field> known = leaks == null ? Set.of() : leaks.unjudged();
+        Set<Field> pools = leaks == null ? Set.of() : leaks.unjudged();
         return ObjectGraph.fields(type).stream()
-                .filter(field -> known.contains(field) || fieldsWithLeftovers.contains(field.getName()))
+                .filter(field -> pools.contains(field) || fieldsWithLeftovers.contains(field.getName()))
                 .sorted(Comparator.comparing(Field::getName))
                 .toList();
     }
@@ -168,7 +170,8 @@ public final class Inspector {
     }
 
     /**
-     * A live set of the fields in which runs have left objects behind. A cluster's driver adds those of its workers.
+     * The names of the fields in which runs have left objects behind. The set is mutable: on a cluster, the driver adds
+     * the names that its workers have found.
      */
     public Set<String> fieldsWithLeftovers() {
         return fieldsWithLeftovers;
@@ -216,9 +219,9 @@ public final class Inspector {
     }
 
     /**
-     * Looks for a field that would keep an exhaustive search from ending, such as a counter. One page is swapped out
-     * and in again and again, and the field never repeats a value. A field that leaks does not count, since the search
-     * ends at that failure.
+     * Looks for a field that would keep an exhaustive search from ending, such as a counter. The test swaps one page
+     * out and in many times. A field is endless if it never repeats a value. A field that leaks does not count, since
+     * the search ends at that failure.
      *
      * @return the field's name, or null if there is none
      */
@@ -297,8 +300,9 @@ public final class Inspector {
 
         /**
          * Whether the design has lost one of its allocated tag buffers. As in kmemleak, a buffer is lost if no field
-         * leads to it. An opaque object, which cannot be searched, gets the benefit of the doubt while saved tags can
-         * still have an owner.
+         * leads to it. There is one exception. If the design has an opaque object, which reflection cannot search, the
+         * buffer may be inside that object. The buffer then counts as lost only once no page is swapped out or
+         * otherwise not present.
          */
         boolean hasLostAny(Set<byte[]> buffers) {
             Set<Object> objects = ObjectGraph.identitySet();
@@ -317,9 +321,10 @@ public final class Inspector {
             statics.check();
             parts.forEach(part -> part.leakedTags(report));
             if (leaks != null) {
-                boolean hasBeenBusy = locks().rules().hasBeenBusy();
-                leaks.check(design, kernel, hasBeenBusy, report);
-                if (!hasBeenBusy) {
+                boolean trylockHasFailed = locks().rules().hasBeenBusy();
+                leaks.check(design, kernel, trylockHasFailed, report);
+                // After a failed trylock the design may have deferred its frees, so leftovers prove nothing.
+                if (!trylockHasFailed) {
                     leaks.leftOver(design, kernel).forEach(field -> fieldsWithLeftovers.add(field.getName()));
                 }
             }
@@ -341,8 +346,8 @@ public final class Inspector {
         }
 
         /**
-         * Records a failure of a method that no step calls, and returns the exception that ends the search. The record
-         * prevents a PASS even if the caller treats that exception as a skipped search.
+         * Records a failure of a method that no step calls, and returns the exception that ends the search. The
+         * recorded failure prevents a PASS even if the caller treats that exception as a skipped search.
          */
         private Unsupported failedOutsideStep(String method, Throwable e) {
             String failure = method + " fails, " + Thrown.describe(Thrown.caught(e));
@@ -371,8 +376,9 @@ public final class Inspector {
         }
 
         /**
-         * Returns the design's state as words: first the length and words of each part that saves itself, then the
-         * copied fields, and then the orders in which locks were taken.
+         * Returns the design's state as an array of longs (words), in three sections. First, each of the {@link #parts}
+         * that can save itself contributes its length and its words. The copied fields follow. The orders in which
+         * locks were taken come last.
          *
          * @throws Unsupported if the design has state that cannot be copied, such as a superclass from the JDK
          */
@@ -404,7 +410,8 @@ public final class Inspector {
             try {
                 for (DesignHooks part : parts) {
                     if (part.canSave()) {
-                        int end = offset + 1 + (int) words[offset];
+                        int length = (int) words[offset];
+                        int end = offset + 1 + length;
                         part.load(Arrays.copyOfRange(words, offset + 1, end));
                         offset = end;
                     }

@@ -29,10 +29,11 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Finds saved tags that a user's design has leaked, by counting the Java objects in its fields.
+ * Finds saved tags that a user's design (the implementation under test) has leaked, by counting the Java objects in its
+ * fields.
  *
- * <p>In a model with two swap slots, a leak looks the same as a small pool. So the rule is first learnt on a larger
- * machine, and then applied to the small ones:
+ * <p>In a model with two swap slots, a leak looks the same as a small pool. So this class first learns, on a larger
+ * machine, how many objects the design may keep. It then applies those limits to the small machines:
  *
  * <ol>
  *   <li>{@link #learn} runs a {@link LeakTrial} for each variant of the {@link SwapWorkload}. The trials count objects
@@ -63,16 +64,16 @@ final class LeakRule {
      * The number of objects that a place may hold while swap is empty.
      *
      * @param whileResident whether a page may also keep its object while it is in memory. The limit then applies only
-     *     when no page is
-     * @param afterBusyLock whether the limit also applies once a trylock has failed. A design may then have deferred
-     *     its frees, so this is true only if the trials show that it never catches up
+     *     while no page is in memory
+     * @param afterBusyLock whether the limit also applies once a trylock has failed. After a failed trylock a design
+     *     may defer its frees. So this is true only if the trials show that the design never makes those frees later
      */
     private record Limit(int objects, boolean whileResident, boolean afterBusyLock) {
-        boolean applies(boolean anyResident, boolean hasBeenBusy) {
+        boolean applies(boolean anyResident, boolean trylockHasFailed) {
             if (anyResident && whileResident) {
                 return false;
             }
-            return !hasBeenBusy || afterBusyLock;
+            return !trylockHasFailed || afterBusyLock;
         }
     }
 
@@ -81,7 +82,10 @@ final class LeakRule {
     /** The fields that have a place with a limit. */
     private final Set<Field> judged = new TreeSet<>(BY_NAME);
 
-    /** The fields that keep objects for reuse, among which a leak can hide. A field can be judged in part as well. */
+    /**
+     * The fields that keep objects for reuse, among which a leak can hide. A field can be in both sets, if only some of
+     * its places have a reliable limit.
+     */
     private final Set<Field> unjudged = new TreeSet<>(BY_NAME);
 
     private final Set<Field> leaking = new TreeSet<>(BY_NAME);
@@ -149,8 +153,9 @@ final class LeakRule {
     }
 
     /**
-     * The places that could leak: those that hold objects with many pages in swap, and those that hold several after
-     * the first page. The latter may be a free list that was filled in advance, which can lose an entry.
+     * The places that could leak. A place qualifies if it holds objects while many pages are in swap. It also qualifies
+     * if it holds several objects after the first page was released, since it may be a free list that was filled in
+     * advance and can lose an entry.
      */
     private static Set<Place> placesToClassify(List<LeakTrial> trials) {
         Set<Place> places = new HashSet<>();
@@ -169,20 +174,23 @@ final class LeakRule {
      * Groups the trials by how they have used a place.
      *
      * <p>One case needs more than one trial: a place that keeps an object for each slot that was ever used. That is a
-     * leak if another trial frees those objects, or if the field holds tags and the design allocates tag buffers.
-     * Without tags, the place is just a table by slot. Without allocations, it stands for the swap device itself.
+     * leak if another trial frees those objects, or if the field holds tags and the design allocates tag buffers. If
+     * the field holds no tags, the place is just a table that is indexed by slot. If the design allocates no buffers,
+     * the place models tags that are stored on the swap device itself.
      *
-     * @param withOtherTags gives the trial of a variant with other tags. A field that differs in it holds tags
+     * @param withOtherTags gives the trial of a variant with other tags. If a field has other values in that trial, the
+     *     field holds tags
      */
     private static Map<Use, List<LeakTrial>> groupByUse(
             Place place, List<LeakTrial> trials, Function<Variant, LeakTrial> withOtherTags) {
         boolean allocates = trials.stream().anyMatch(LeakTrial::allocated);
-        boolean isEverFreed = trials.stream().anyMatch(trial -> trial.classify(place, () -> false) == Use.FREED);
+        boolean isEverFreed = trials.stream().anyMatch(trial -> trial.classify(place, /* slotEntriesLeak= */ () -> false) == Use.FREED);
         Map<Use, List<LeakTrial>> trialsByUse = new HashMap<>();
         for (LeakTrial trial : trials) {
             BooleanSupplier holdsTags = () -> trial.differsIn(place.field(), withOtherTags.apply(trial.variant()));
             Use use = trial.classify(place, () -> isEverFreed || (allocates && holdsTags.getAsBoolean()));
-            // A trial with busy locks counts only if it leaks, since a design may defer its frees in it.
+            // A trial in which trylocks fail (busy locks) counts only if it leaks, since the design may then defer its
+            // frees.
             if (use == Use.LEAKED || !trial.hasBusyLocks()) {
                 trialsByUse.computeIfAbsent(use, key -> new ArrayList<>()).add(trial);
             }
@@ -195,8 +203,8 @@ final class LeakRule {
         List<LeakTrial> freeing = trialsByUse.getOrDefault(Use.FREED, List.of());
         boolean leaks = trialsByUse.containsKey(Use.LEAKED);
         if (!leaks) {
-            // If the number that is left varies, frees are deferred. The trials then show that there is a bound, but
-            // not what the bound is on every path.
+            // If the rounds leave different numbers of objects behind, the design defers its frees. The trials then
+            // show that the number is bounded, but they give no limit that is sure to hold for every kernel path.
             boolean defersFrees = freeing.stream()
                     .anyMatch(
                             trial -> trial.leftAfterEachRound(place).distinct().count() > 1);
@@ -215,7 +223,8 @@ final class LeakRule {
         int atBoot = trials.get(0).boot().at(place);
         int allowed;
         if (leaks) {
-            // The leak may leave a few objects even in trials that free. A real pool would be there in all of them.
+            // The leak may leave a few objects behind even in the trials that free their objects. A real pool would
+            // show in all of these trials, so the smallest count is the size of the pool.
             allowed = freeing.stream()
                     .mapToInt(trial ->
                             Math.max(atBoot, trial.oldSlots().released().at(place)))
@@ -238,23 +247,24 @@ final class LeakRule {
     }
 
     /**
-     * Reports each field of the design that holds leaked objects now. Does nothing while saved tags can still have an
-     * owner, that is, while a slot is in use or a folio is isolated.
+     * Reports each field of the design that holds leaked objects now. Does nothing while a swap slot is in use or a
+     * folio is isolated, since the design may then still need its saved tags.
      *
-     * @param hasBeenBusy whether a trylock of the design has failed in this run
+     * @param trylockHasFailed whether a trylock of the design has failed in this run
      */
-    void check(Object design, Kernel kernel, boolean hasBeenBusy, Consumer<String> report) {
+    void check(Object design, Kernel kernel, boolean trylockHasFailed, Consumer<String> report) {
         if (judged.isEmpty() || kernel.tagAccess().anyNonPresent()) {
             return;
         }
-        // The limits were learnt with one process and one swap device. A design may have a pool for each pair of them.
+        // The limits were learnt with one process and one swap device. A design may have a pool for each combination of
+        // a process and a device, so the limits are multiplied.
         int pools = kernel.geometry().mms() * kernel.geometry().devices();
         boolean anyResident = kernel.tagAccess().anyResident();
         for (Field field : judged) {
             Map<Place, Integer> objects = ObjectGraph.count(design, field);
             List<Place> exceeded = new ArrayList<>();
             limits.forEach((place, limit) -> {
-                if (limit.applies(anyResident, hasBeenBusy)
+                if (limit.applies(anyResident, trylockHasFailed)
                         && objects.getOrDefault(place, 0) > pools * limit.objects()) {
                     exceeded.add(place);
                 }
@@ -266,8 +276,9 @@ final class LeakRule {
     }
 
     /**
-     * Returns the fields that still hold objects though all pages are gone, at a place that no trial has used. The
-     * trials skip some paths, such as those for large folios, and so cannot tell whether such objects are ever reused.
+     * Returns the fields with unexplained objects. These objects remain after all pages are gone, and lie at a place
+     * that no trial has used. The trials skip some kernel paths, for example for large folios. So they cannot tell
+     * whether the objects are leaked or will be reused.
      */
     List<Field> leftOver(Object design, Kernel kernel) {
         if (kernel.tagAccess().anyNonPresent() || kernel.tagAccess().anyResident()) {

@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 
 /**
  * One run of a {@link SwapWorkload} on a new instance of a design, with the object counts that it has produced.
- * {@link #classify} tells from those counts how the design uses a {@link Place}. {@link LeakRule} combines the answers
- * of many trials.
+ * {@link #classify} tells from those counts how the design (the implementation under test) uses a {@link Place}, which
+ * is a field with a path below it. A {@link Census} holds the number of objects at each place at one moment.
+ * {@link LeakRule} combines the answers of many trials.
  *
  * <p>A round swaps pages out and releases them again. A trial runs these rounds, in this order:
  *
@@ -73,7 +74,7 @@ record LeakTrial(
      *
      * @param seed the seed of the pages' tags
      * @param knownEndless the places that grew for ever in earlier trials. To save time, they get only one repeat. This
-     *     trial adds its own to the set
+     *     trial adds its own endless places to the set
      */
     static LeakTrial run(ArchHooks design, Variant variant, long seed, Set<Place> knownEndless) {
         SwapWorkload workload = new SwapWorkload(design, variant, PAGES, seed);
@@ -107,8 +108,8 @@ record LeakTrial(
     /**
      * Decides how the design has used a place. The first rule that applies gives the answer.
      *
-     * @param slotEntriesLeak asked only if the place keeps one object for each slot that was ever used. The counts
-     *     cannot tell whether that is a leak or a table by slot
+     * @param slotEntriesLeak asked only if the place keeps one object for each slot that was ever used. It says whether
+     *     those objects are a leak, since the counts cannot tell a leak from a table that is indexed by slot
      */
     Use classify(Place place, BooleanSupplier slotEntriesLeak) {
         int atBoot = boot.at(place);
@@ -127,11 +128,14 @@ record LeakTrial(
             return Use.REUSED;
         }
 
+        // Three signs of a leak. First, the place gives back only some of its objects, and the rest pile up.
         boolean freesOnlySome = isOnePerPage(inSwap - atBoot, first)
                 && atBoot < afterFirst
                 && afterFirst < inSwap
                 && afterFirst < afterNewSlots;
+        // Second, the design refuses every page although swap is empty, so its store is full of leftovers.
         boolean storeStaysFull = oldSlots.saved() == 0 && afterNewSlots > atBoot && afterOnePage < afterNewSlots;
+        // Third, the place grows even when the slots are reused and only the addresses are new.
         boolean growsWithNewAddresses = isOnePerPage(afterOldSlots - afterNewSlots, oldSlots);
         if (storeStaysFull || freesOnlySome || growsWithNewAddresses) {
             return Use.LEAKED;
@@ -145,14 +149,16 @@ record LeakTrial(
         if (freesOnePerPage) {
             return Use.FREED;
         }
+        // A free list shrinks as pages are swapped out. A pool keeps its objects after the pages are released.
         boolean isFreeList = inSwap < afterOnePage;
         boolean isPool = isOnePerPage(afterFirst - afterOnePage, first);
         if (isFreeList || isPool) {
             return Use.REUSED;
         }
 
-        // Several pages may share an object, such as one for a group of slots. So compare many pages in swap with one.
-        // The count for one page is from the second round, since the very first may also create other things.
+        // Several pages may share an object, for example an object for each group of slots. So compare the count for
+        // many pages in swap with the count for a single page. The latter comes from the second round, since the design
+        // may create other objects in the very first round.
         int withOnePage = singles.get(1).swapped().at(place);
         int withManyPages = Math.max(inSwap, newSlots.swapped().at(place));
         if (withManyPages > withOnePage) {
@@ -179,6 +185,7 @@ record LeakTrial(
         return singles.get(0).released();
     }
 
+    /** Whether this trial makes trylocks of the design fail. */
     boolean hasBusyLocks() {
         return variant.hasBusyLock();
     }
@@ -198,7 +205,7 @@ record LeakTrial(
         return first.resident().at(place) > first.released().at(place);
     }
 
-    /** Whether a field holds other values than it does in the other trial. */
+    /** Whether a field holds different values in this trial and in the other trial. */
     boolean differsIn(Field field, LeakTrial other) {
         return contents.keySet().stream()
                 .filter(place -> place.field().equals(field))

@@ -37,13 +37,13 @@ final class LibraryCollections extends Serializer<Object> {
     private final List<Object> unchecked = new ArrayList<>();
 
     /**
-     * Whether this serializer is the one for a class. That includes the user's own subclasses of {@code AbstractMap},
+     * Whether this serializer handles a class. That includes the user's own subclasses of {@code AbstractMap},
      * since Kryo's field serializer fails on the fields of that class.
      */
     static boolean covers(Class<?> type) {
         boolean isCollection = Map.class.isAssignableFrom(type) || Collection.class.isAssignableFrom(type);
-        return (isCollection && ObjectGraph.isLibrary(type) || AbstractMap.class.isAssignableFrom(type))
-                && !watchesModCount(type);
+        boolean isLibraryCollection = isCollection && ObjectGraph.isLibrary(type);
+        return (isLibraryCollection || AbstractMap.class.isAssignableFrom(type)) && !watchesModCount(type);
     }
 
     /**
@@ -98,14 +98,16 @@ final class LibraryCollections extends Serializer<Object> {
     }
 
     /**
-     * Checks that the collections that were just written or read can find all their entries, and returns their number.
+     * Checks that the collections that were just written or read can find all their entries, and returns the number of
+     * collections.
      *
-     * @throws KryoException if one cannot
+     * @throws KryoException if a collection cannot find an entry
      */
     int check() {
         int count = unchecked.size();
         for (Object table : unchecked) {
-            // Iterate once, so that the collection caches the same views now as a later leak check would make it cache.
+            // A collection may cache a view, such as its entry set, when it is iterated. The leak check iterates it
+            // later. So iterate it now too, or its saved fields would depend on whether that check has run.
             ObjectGraph.children(table, (label, child) -> {});
             for (TableEntry entry : TableEntry.of(table)) {
                 if (!canLookUp(table, entry)) {

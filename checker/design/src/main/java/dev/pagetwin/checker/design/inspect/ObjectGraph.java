@@ -47,8 +47,8 @@ import org.eclipse.collections.api.PrimitiveIterable;
 import org.eclipse.collections.api.RichIterable;
 
 /**
- * Walks, counts and hashes the Java objects that are reachable from a design's fields, by reflection. The leak check
- * and the copying of a design's state build on this class.
+ * Walks, counts and hashes the Java objects that are reachable from the fields of a design (the implementation under
+ * test), by reflection. The leak check and the copying of a design's state build on this class.
  *
  * <p>A walk sees a map or a collection only as its elements, so spare capacity and internal nodes do not count. It
  * cannot read the fields of JDK classes, so {@link #children} knows the common containers by name. A walk stops at
@@ -91,7 +91,7 @@ final class ObjectGraph {
 
     private ObjectGraph() {}
 
-    /** The instance fields of a class and its superclasses, up to the first of the JDK. */
+    /** The instance fields of a class and its superclasses, without the superclasses from the JDK. */
     static List<Field> fields(Class<?> type) {
         return FIELDS.get(type);
     }
@@ -116,7 +116,7 @@ final class ObjectGraph {
                 || Loggers.isLogger(object.getClass());
     }
 
-    /** Whether the object can refer to others that a walk does not see. */
+    /** Whether the object can refer to other objects that a walk does not see. */
     static boolean isOpaque(Object object) {
         boolean container = object instanceof Map || object instanceof Collection;
         if (!isJdk(object.getClass())) {
@@ -129,7 +129,7 @@ final class ObjectGraph {
                 || object instanceof BitSet);
     }
 
-    /** Reads a field. For a static one, {@code owner} may be anything. */
+    /** Reads a field. For a static field, {@code owner} may be anything. */
     static @Nullable Object read(Field field, Object owner) {
         try {
             return field.get(owner);
@@ -147,7 +147,7 @@ final class ObjectGraph {
      * Counts the objects at each place below a field of the design.
      *
      * <p>A design may fill the unused cells of an array or list with a placeholder. So that the count still follows the
-     * cells in use, an element that occurs several times counts once, and an empty one does not count at all.
+     * cells in use, an element that occurs several times counts once, and an empty element does not count at all.
      */
     static Map<Place, Integer> count(Object design, Field field) {
         Map<Place, Integer> counts = new HashMap<>();
@@ -173,8 +173,8 @@ final class ObjectGraph {
 
     /** Whether the object is an empty {@code Optional} or an array of length 0. */
     static boolean holdsNothing(Object object) {
-        return object instanceof Optional<?> optional && optional.isEmpty()
-                || object.getClass().isArray() && Array.getLength(object) == 0;
+        boolean isEmptyOptional = object instanceof Optional<?> optional && optional.isEmpty();
+        return isEmptyOptional || (object.getClass().isArray() && Array.getLength(object) == 0);
     }
 
     /**
@@ -185,7 +185,7 @@ final class ObjectGraph {
         Set<Object> seen = identitySet();
         Deque<Node> queue = new ArrayDeque<>();
         if (start != null) {
-            queue.add(new Node(start, "", null));
+            queue.add(new Node(start, /* path= */ "", /* parent= */ null));
         }
         while (!queue.isEmpty()) {
             Node node = queue.remove();
@@ -213,9 +213,11 @@ final class ObjectGraph {
      */
     private static Node childNode(Node parent, String label, Object child) {
         for (Node ancestor = parent; ancestor != null; ancestor = ancestor.parent()) {
-            if (ancestor.object().getClass() == child.getClass()
+            // Nested arrays and collections, such as a list of lists, are not nodes of a linked structure.
+            boolean repeatsAncestor = ancestor.object().getClass() == child.getClass()
                     && !fields(child.getClass()).isEmpty()
-                    && !(child instanceof Iterable)) {
+                    && !(child instanceof Iterable);
+            if (repeatsAncestor) {
                 return new Node(child, ancestor.path(), ancestor.parent());
             }
         }
@@ -235,7 +237,7 @@ final class ObjectGraph {
         } else if (object instanceof Collection || object instanceof RichIterable) {
             ((Iterable<?>) object).forEach(element -> visitor.accept("element", element));
         } else if (object instanceof PrimitiveIterable && EclipseTable.hasObjectKeys(object.getClass())) {
-            // The table's arrays also hold markers for removed keys.
+            // Visit the entries and not the fields, since the table's arrays also hold markers for removed keys.
             for (TableEntry entry : TableEntry.of(object)) {
                 visitor.accept("key", entry.key());
                 visitor.accept("value", entry.value());
@@ -269,7 +271,10 @@ final class ObjectGraph {
         }
     }
 
-    /** The fields that a map or a collection of the user's has besides its entries; none for any other object. */
+    /**
+     * If the object is a map or a collection of a class that the user has written, returns the fields that the user has
+     * declared. Returns an empty list for any other object.
+     */
     static List<Field> addedFields(Object object) {
         boolean container = object instanceof Map || object instanceof Collection;
         if (!container || !Thrown.isForeign(object.getClass())) {
@@ -298,6 +303,7 @@ final class ObjectGraph {
      */
     static int shallowHash(Object object) {
         if (object.getClass().isArray() && !(object instanceof Object[])) {
+            // Wrapping the array lets deepHashCode handle every primitive element type.
             return Arrays.deepHashCode(new Object[] {object});
         }
         if (object instanceof BitSet
@@ -323,8 +329,8 @@ final class ObjectGraph {
     /**
      * Looks into an object of the JDK, whose fields cannot be read, by serialising it.
      *
-     * @param visitor gets each object that it refers to. Those that are not serialisable or not of the JDK are left out
-     *     of the result
+     * @param visitor gets each object that the serialisation reaches. An object is left out of the returned bytes
+     *     unless it is serialisable and its class belongs to the JDK
      */
     static byte[] serialize(Object object, Consumer<Object> visitor) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -336,7 +342,7 @@ final class ObjectGraph {
         return bytes.toByteArray();
     }
 
-    /** Shows each object to a visitor, and writes an empty string in place of one that must be left out. */
+    /** Shows each object to a visitor, and writes an empty string in place of an object that must be left out. */
     private static final class VisitingStream extends ObjectOutputStream {
         private final Consumer<Object> visitor;
 

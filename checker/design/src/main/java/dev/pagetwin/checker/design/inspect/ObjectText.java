@@ -103,15 +103,16 @@ public final class ObjectText {
                 || object instanceof AtomicBoolean
                 || object instanceof AtomicIntegerArray
                 || object instanceof AtomicLongArray;
-        return object instanceof Enum || printsValue && ObjectGraph.isJdk(object.getClass());
+        return object instanceof Enum || (printsValue && ObjectGraph.isJdk(object.getClass()));
     }
 
     /**
      * Whether the object is described by its fields, and not by its elements. That holds for any object with fields,
-     * except the collections of the JDK and of libraries, and subclasses of those. A collection that the user wrote
+     * except the collections of the JDK and of libraries, and their subclasses. A collection that the user wrote
      * from scratch is described by its fields, since its iterator may be wrong.
      */
     static boolean hasFields(Object object) {
+        // Find the nearest superclass that is not part of the design's code. Thrown.isForeign is true for that code.
         Class<?> base = object.getClass();
         while (base != null && Thrown.isForeign(base)) {
             base = base.getSuperclass();
@@ -122,7 +123,7 @@ public final class ObjectText {
                 || object instanceof RichIterable
                 || object instanceof PrimitiveIterable;
         return (userWritten || !container)
-                && !ObjectGraph.isOutside(object, null)
+                && !ObjectGraph.isOutside(object, /* design= */ null)
                 && !ObjectGraph.fields(object.getClass()).isEmpty();
     }
 }

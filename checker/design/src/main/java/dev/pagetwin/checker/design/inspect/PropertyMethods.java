@@ -50,7 +50,8 @@ final class PropertyMethods {
                 throw new BadInput(
                         where + "another signature, expected a boolean method without arguments or with a Machine");
             }
-            // An earlier method of this name is fine if it overrides this one. A private method cannot be overridden.
+            // Subclasses come first, so an earlier method of the same name is fine if it overrides the current method.
+            // It does not if the parameters differ, or if the current method is private.
             Method earlier = methods.putIfAbsent(name, method);
             boolean clashes = earlier != null
                     && (earlier.getParameterCount() != parameters.size() || Modifier.isPrivate(method.getModifiers()));

@@ -19,15 +19,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The Kryo serializer for objects that cannot be copied, and need not be since they have no state: loggers, and lambdas
+ * The Kryo serializer for objects that cannot be copied, but have no state and so need no copy: loggers, and lambdas
  * or JDK comparators that capture only constants.
  *
  * <p>A save writes a name that is derived from the object's class and what it has captured, and puts the object into a
  * table under that name. A load takes it from the table, so it works only in the same process. {@link FieldCopier}
- * already shares the lambdas that exist at boot. This class handles those that a design creates later.
+ * already shares the lambdas that exist at boot. This class handles the lambdas that a design creates later.
  */
 final class StatelessFunctions extends Serializer<Object> {
-    /** The table from names to objects, one for each design class. */
+    /** The table from names to objects, with a separate table for each design class. */
     private static final ClassValue<Map<String, Object>> BY_DESIGN = new ClassValue<>() {
         @Override
         protected Map<String, Object> computeValue(Class<?> design) {
@@ -42,9 +42,18 @@ final class StatelessFunctions extends Serializer<Object> {
     }
 
     static boolean covers(Class<?> type) {
-        return type.isHidden()
-                || Loggers.isLogger(type)
-                || ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
+        boolean isLambda = type.isHidden();
+        return isLambda || Loggers.isLogger(type) || isJdkComparator(type);
+    }
+
+    private static boolean isJdkComparator(Class<?> type) {
+        return ObjectGraph.isJdk(type) && Comparator.class.isAssignableFrom(type) && !type.isEnum();
+    }
+
+    /** Whether the class is a lambda from outside the JDK, or an ordinary class without any state. */
+    private static boolean isLambdaOrFieldless(Class<?> type) {
+        return !ObjectGraph.isJdk(type)
+                && (type.isHidden() || (ObjectGraph.fields(type).isEmpty() && ExactKryo.hasOnlyOwnFields(type)));
     }
 
     /** @throws KryoException if the function has state */
@@ -84,8 +93,7 @@ final class StatelessFunctions extends Serializer<Object> {
         List<String> parts = new ArrayList<>();
         if (Loggers.isLogger(type)) {
             parts.add(Loggers.name(object));
-        } else if (!ObjectGraph.isJdk(type)
-                && (type.isHidden() || ObjectGraph.fields(type).isEmpty() && ExactKryo.hasOnlyOwnFields(type))) {
+        } else if (isLambdaOrFieldless(type)) {
             ObjectGraph.fields(type).forEach(field -> parts.add(name(ObjectGraph.read(field, object))));
         } else if (covers(type) && object instanceof Serializable) {
             byte[] structure = ObjectGraph.serialize(object, part -> {
@@ -105,6 +113,6 @@ final class StatelessFunctions extends Serializer<Object> {
     static boolean isStructure(Object part) {
         return part instanceof SerializedLambda
                 || part.getClass() == Object[].class
-                || part instanceof Comparator && ObjectGraph.isJdk(part.getClass());
+                || (part instanceof Comparator && ObjectGraph.isJdk(part.getClass()));
     }
 }

@@ -25,8 +25,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Drives one instance of a design through many swap-outs, and counts the Java objects that the design holds meanwhile.
- * {@link LeakTrial} and {@link FixedPools} use the counts to learn where the design keeps saved tags.
+ * Drives one instance of a design (the implementation under test) through many swap-outs, and counts the Java objects
+ * that the design holds meanwhile. {@link LeakTrial} and {@link FixedPools} use the counts to learn where the design
+ * keeps saved tags.
  *
  * <p>The workload boots a kernel of its own and calls its steps directly. No specification runs beside it, so no tags
  * are checked. The unit of work is a {@linkplain #round round}:
@@ -59,6 +60,7 @@ final class SwapWorkload {
     /** The pattern of a page's tags. A design that compresses tags may store each pattern in another place. */
     enum TagKind {
         RANDOM,
+        /** One tag for half of the page, and another tag for the other half. */
         TWO_RUNS,
         UNIFORM,
         ZERO
@@ -94,8 +96,8 @@ final class SwapWorkload {
      *
      * @param shmem whether the pages belong to a shmem file instead of private anonymous memory
      * @param granules the tag granules of a page
-     * @param busyLock the number, from 1, of the trylock that fails while every second page is released; or
-     *     {@link #NO_BUSY_LOCK}
+     * @param busyLock n to make the nth trylock of the design fail during the release of every second page, counting
+     *     from 1; or {@link #NO_BUSY_LOCK}
      * @param stride the distance between the slots of two consecutive pages, and between their addresses
      */
     record Variant(boolean shmem, ReleasePath path, TagKind tags, int granules, int busyLock, int stride) {
@@ -258,8 +260,10 @@ final class SwapWorkload {
         for (int i = 0; i < pages; i++) {
             int va = (firstVa + i) * variant.stride();
             int slot = (firstSlot + i) * variant.stride();
+            // The result is the number of pages saved, since inStep can return only a long.
             LongSupplier swapOut = () -> swapOut(va, slot) ? 1 : 0;
-            // No trylock fails here, even with busy locks: the save might fail too, and its page would test nothing.
+            // No trylock is made to fail here, even in a variant with busy locks. The design might then refuse to save
+            // the page, and a page that never reaches swap tests nothing.
             saved += (int) (variant.hasBusyLock() ? locks.inStep(swapOut) : swapOut.getAsLong());
         }
         return saved;
@@ -298,7 +302,7 @@ final class SwapWorkload {
     private boolean swapOut(int va, int slot) {
         HangDetector.begin(kernel.geometry());
         if (variant.shmem()) {
-            kernel.shmem.mmap(MM, va, 1, va, Prot.RW, /* mte= */ true);
+            kernel.shmem.mmap(MM, va, /* len= */ 1, /* offset= */ va, Prot.RW, /* mte= */ true);
             kernel.shmem.add(va, FRAME);
             kernel.shmem.fault(MM, va, /* write= */ true);
             storeTags(va);
@@ -306,7 +310,7 @@ final class SwapWorkload {
             kernel.pageout.unmap(MM, va);
             kernel.pageout.writepage(FRAME, slot, FailNth.NEVER);
         } else {
-            kernel.mmap.mmap(MM, va, 1, Prot.RW, /* mte= */ true);
+            kernel.mmap.mmap(MM, va, /* len= */ 1, Prot.RW, /* mte= */ true);
             kernel.fault.fault(MM, va, /* write= */ true, FRAME);
             storeTags(va);
             kernel.reclaim.addToSwap(FRAME, slot);
@@ -343,7 +347,7 @@ final class SwapWorkload {
         }
     }
 
-    /** Takes one page along the release path, and returns its address afterwards. Only mremap changes that. */
+    /** Takes one page along the release path, and returns its address afterwards. Only mremap changes the address. */
     private int followPath(int va, int slot) {
         switch (variant.path()) {
             case FAULT, FAULT_BYPASSING_SWAP_CACHE -> swapIn(va);
@@ -363,10 +367,10 @@ final class SwapWorkload {
                 migrate(va);
             }
             case MREMAP -> {
-                int spare = kernel.geometry().vas() - 1;
-                kernel.mremap.mremap(MM, va, 1, 1, spare);
+                int spareVa = kernel.geometry().vas() - 1;
+                kernel.mremap.mremap(MM, va, /* len= */ 1, /* size= */ 1, spareVa);
                 kernel.mremap.movePte(MM, /* tableFails= */ false);
-                return spare;
+                return spareVa;
             }
             case ZAP, FORK -> {}
         }
@@ -390,7 +394,7 @@ final class SwapWorkload {
         repeatUntilDone(() -> kernel.zap.zap(CHILD));
     }
 
-    /** Takes the steps of a call until it is over. */
+    /** Repeats a step of a system call until the kernel rejects the step, which means that the call is over. */
     private void repeatUntilDone(LongSupplier step) {
         do {
             HangDetector.begin(kernel.geometry());
@@ -406,7 +410,8 @@ final class SwapWorkload {
             return part.getAsLong();
         }
         LockRace race = new LockRace(variant.busyLock());
-        return locks.inStep(va % 2 == 0 ? () -> BusyLock.during(race, StepListener.NONE, part) : part);
+        LongSupplier withFailingTrylock = () -> BusyLock.during(race, StepListener.NONE, part);
+        return locks.inStep(va % 2 == 0 ? withFailingTrylock : part);
     }
 
     private void swapIn(int va) {
@@ -423,7 +428,7 @@ final class SwapWorkload {
     }
 
     private long unmap(int va) {
-        kernel.munmap.munmap(MM, va, 1);
+        kernel.munmap.munmap(MM, va, /* len= */ 1);
         kernel.zap.zap(MM);
         if (variant.shmem()) {
             kernel.punch.punch(va);
