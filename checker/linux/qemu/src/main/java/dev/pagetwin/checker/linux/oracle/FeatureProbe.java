@@ -38,7 +38,7 @@ public final class FeatureProbe {
     private static final int MAX_HUGE_PAGE_BYTES = 32 << 20;
 
     /**
-     * The errors of a kernel that has understood a request. One that lacks a feature returns EINVAL, ENOSYS or the
+     * The errors of a kernel that has understood a request. A kernel that lacks a feature returns EINVAL, ENOSYS or the
      * like.
      */
     private static final Set<String> FORBIDDING_ERRORS = Set.of("EPERM", "EACCES", "EBUSY");
@@ -49,8 +49,9 @@ public final class FeatureProbe {
     private FeatureProbe() {}
 
     /**
-     * Probes every feature, each from the initial state. The result is cached with the image. A cached result is
-     * charged to the runner like a fresh one, so that caching cannot change the course of a search.
+     * Probes every feature, each from the initial state. The result is cached with the image. The cost and coverage of
+     * the probes are added to the runner even if the result is cached, so that caching cannot change the course of a
+     * search.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -87,8 +88,8 @@ public final class FeatureProbe {
     }
 
     /**
-     * Whether the probe of a feature runs to its end and passes. This is stricter than {@link #features}, for which a
-     * probe that shows a bug has found the feature.
+     * Whether the probe of a feature runs to its end and passes. This is stricter than {@link #features}, which counts
+     * a feature as present even if its probe hits a bug.
      *
      * @throws Runner.Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -97,7 +98,9 @@ public final class FeatureProbe {
         return runner.run(probeProgram(kernel, feature)).completed();
     }
 
-    /** Returns the probe of a feature. Unless it names a swap device, it gets one that the kernel has. */
+    /**
+     * Returns the probe of a feature. If the probe names no swap device, any working swap device is added to its setup.
+     */
     private static Program probeProgram(Capabilities kernel, Feature feature) {
         Program probe = Program.parse(kernel.resolve(feature.probe()));
         return feature.probe().contains("swap=")
@@ -106,8 +109,8 @@ public final class FeatureProbe {
     }
 
     /**
-     * Returns why the kernel lacks a feature, or null if it has it. {@code found} has the features that were probed
-     * before.
+     * Returns why the kernel lacks a feature, or null if the feature is present. {@code found} holds the results of the
+     * earlier probes.
      */
     private static @Nullable Reason whyMissing(Capabilities found, Feature feature, Runner runner) {
         if (feature == Feature.TWO_CPUS) {
@@ -121,14 +124,15 @@ public final class FeatureProbe {
             return whyNoHibernation(found, runner);
         }
         long pmdSize = (long) found.pageSize() << found.pmdOrder();
+        long pmdMegabytes = pmdSize >> 20;
         boolean usesPmdSizedPage = feature.probe().contains("PMD");
         if (usesPmdSizedPage && pmdSize > MAX_HUGE_PAGE_BYTES) {
-            return Reason.unavailable("pages of " + (pmdSize >> 20) + " MB are too large for pagetwin's guest");
+            return Reason.unavailable("pages of " + pmdMegabytes + " MB are too large for pagetwin's guest");
         }
         Program probe = probeProgram(found, feature);
         if (!found.fitsDisk(probe.setup())) {
             return Reason.unavailable(
-                    "a file of " + (pmdSize >> 20) + " MB is too large for the disk of pagetwin's guest");
+                    "a file of " + pmdMegabytes + " MB is too large for the disk of pagetwin's guest");
         }
         return runProbe(probe, feature.counter(), runner);
     }
@@ -136,7 +140,7 @@ public final class FeatureProbe {
     /** Returns why a probe has failed, or null. {@code event} is the counter that it must raise, or empty. */
     private static @Nullable Reason runProbe(Program probe, String event, Runner runner) {
         runner.reset(probe.setup());
-        String before = vmstatLine(runner, event);
+        String counterLineBefore = vmstatLine(runner, event);
         Outcome outcome = runner.next(probe, /* profile= */ false);
         // Call 0 is the setup, which applies the settings.
         for (int number = 0; number <= probe.calls().size(); number++) {
@@ -155,12 +159,12 @@ public final class FeatureProbe {
         }
         String abandoned = outcome.abandoned();
         if (abandoned != null) {
-            // The probe has ended early. Unless the executor, our program in the guest, has had an error, that says
-            // nothing against the feature. The search will then report that its programs end early.
+            // The probe has ended early. If the executor (our program in the guest) has reported an error, the feature
+            // counts as missing. Otherwise it counts as present, and the search will report that programs end early.
             return outcome.trace().errors().isEmpty() ? null : new Reason(abandoned, Reason.Cause.UNFINISHED);
         }
         // A probe that crashes the kernel has found the feature; the search will report the crash.
-        if (!outcome.crashed() && !before.isEmpty() && before.equals(vmstatLine(runner, event))) {
+        if (!outcome.crashed() && !counterLineBefore.isEmpty() && counterLineBefore.equals(vmstatLine(runner, event))) {
             return new Reason(event + " does not rise", Reason.Cause.NO_EFFECT);
         }
         return null;
@@ -170,8 +174,8 @@ public final class FeatureProbe {
     static @Nullable Reason refusal(CallType type, Observation seen) {
         if (seen.result() < 0) {
             String error = Errno.text(seen.result());
-            // These errors do not mean "forbidden" for a call that the kernel may decline at any time, nor for the
-            // setup, which gets them when it writes to a missing file.
+            // Two kinds of calls get these errors without being forbidden: a call that the kernel may decline at any
+            // time, and the setup, which gets them when it writes to a missing file.
             boolean forbidden = FORBIDDING_ERRORS.contains(error) && !type.mayReturnError() && type != CallType.SETUP;
             return new Reason(
                     type.text() + " returns " + error, forbidden ? Reason.Cause.FORBIDDEN : Reason.Cause.UNAVAILABLE);
@@ -202,7 +206,8 @@ public final class FeatureProbe {
         if (!found.has(Feature.BRD)) {
             return Reason.unavailable("no brd for its image");
         }
-        return runner.vm().slowBecause() == null ? null : Reason.unavailable("needs snapshots");
+        boolean hasSnapshots = runner.vm().slowBecause() == null;
+        return hasSnapshots ? null : Reason.unavailable("needs snapshots");
     }
 
     /** Returns an event's line of {@code /proc/vmstat}; empty if there is none. */

@@ -21,9 +21,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <i>drifts</i> if it has moved between two readings. One drift proves nothing, since it may be a cache that fills. So:
  *
  * <ol>
- *   <li>After the first run, the counters are compared with those of an <i>idle</i> kernel, which has only run a setup.
+ *   <li>After the first run, the counters are compared with the counters of an <i>idle</i> kernel, which has run only a
+ *       setup and no calls.
  *   <li>While some counter drifts, the programs run again, and the counters are read again.
- *   <li>A counter that stands still once is dropped. Those that remain have leaked.
+ *   <li>A counter that stands still once is dropped. The counters that remain show a leak.
  * </ol>
  */
 final class LeakDetector {
@@ -36,9 +37,10 @@ final class LeakDetector {
     /**
      * How often the programs run before each reading after the first {@link #BATCH_READINGS}.
      *
-     * <p>One run could miss a leak on an error path. A reading frees empty slabs, and leaked objects fill the others.
-     * The next run must then allocate a page for a new slab. That shifts the count of allocations, so that the injected
-     * failure ({@code fail-nth}) hits another one, and nothing leaks.
+     * <p>One run could miss a leak on an error path. A program reaches such a path by making its n-th allocation fail
+     * ({@code fail-nth}). A reading frees the empty slabs, and leaked objects have filled the other slabs. So the next
+     * run must allocate an extra page for a new slab. The n-th allocation is then a different allocation, the error
+     * path is not taken, and nothing leaks.
      */
     private static final int RUNS_PER_LATE_READING = 3;
 
@@ -79,7 +81,7 @@ final class LeakDetector {
         }
         // The first use of zswap creates its pool, so the idle kernel must have used zswap too.
         boolean usesZswap = programs.stream().anyMatch(program -> program.uses(Arg.ZSWAP));
-        Call idleSetup = plainSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
+        Call idleSetup = neutralSetup(lastSetup).with(Arg.ZSWAP, usesZswap);
         boolean idleReadingResetsVm = !idleUsage.containsKey(idleSetup);
         Usage drift = first.usage().since(usageWhenIdle(idleSetup));
         // Some programs move a counter for good reasons. Drop those counters.
@@ -106,7 +108,7 @@ final class LeakDetector {
         // Changes to this map are changes to the drift that is returned.
         Map<LeakCounter, Long> smallestDrift = drift.counters();
         // The first reading has itself allocated memory, such as the inodes of its files. So read again, to get a fair
-        // starting point for the second.
+        // starting point for the second reading.
         Reading previous = readAfter(lastSetup);
         if (previous.crash() != null) {
             return previous;
@@ -119,6 +121,7 @@ final class LeakDetector {
                 return current;
             }
             Map<LeakCounter, Long> latest = current.usage().driftSince(previous.usage());
+            // Keep the counters that have moved again, each with the least amount by which it has ever moved.
             smallestDrift.keySet().retainAll(latest.keySet());
             smallestDrift.replaceAll((counter, amount) -> Math.min(amount, latest.getOrDefault(counter, amount)));
             runsSoFar += runs;
@@ -128,13 +131,13 @@ final class LeakDetector {
     }
 
     /**
-     * Runs the programs from the initial state, and returns those that moved one of these counters or crashed the
-     * kernel.
+     * Runs the programs from the initial state, and returns each program that has moved one of these counters or
+     * crashed the kernel.
      */
     List<Program> suspects(Set<? extends LeakCounter> counters) {
         List<Program> suspects = new ArrayList<>();
         Call firstSetup = programs.get(0).setup();
-        Usage before = usageWhenIdle(plainSetup(firstSetup));
+        Usage before = usageWhenIdle(neutralSetup(firstSetup));
         runner.reset(firstSetup);
         for (Program program : programs) {
             boolean hasCrashed = runner.next(program, /* profile= */ false).crashed();
@@ -143,7 +146,8 @@ final class LeakDetector {
                 suspects.add(program);
                 break;
             }
-            if (!Collections.disjoint(reading.usage().driftSince(before).keySet(), counters)) {
+            Set<LeakCounter> moved = reading.usage().driftSince(before).keySet();
+            if (!Collections.disjoint(moved, counters)) {
                 suspects.add(program);
             }
             before = reading.usage();
@@ -167,7 +171,9 @@ final class LeakDetector {
                 : CacheGrowth.STOPS;
     }
 
-    /** Runs the programs from the initial state. Returns their crash, or null. */
+    /**
+     * Runs the programs once from the initial state. Returns a reading with the crash, or null if the kernel survives.
+     */
     @Nullable
     Reading runFromStart() {
         runner.reset(programs.get(0).setup());
@@ -176,22 +182,25 @@ final class LeakDetector {
 
     /** Runs the programs once from the initial state, and reads the counters. */
     private Reading runAndRead() {
-        Reading crashed = runFromStart();
-        return crashed == null ? readAfter(lastSetup) : crashed;
+        Reading crashReading = runFromStart();
+        return crashReading == null ? readAfter(lastSetup) : crashReading;
     }
 
     /** Runs the programs {@code runs} more times, and reads the counters. */
     private Reading repeatAndRead(int runsSoFar, int runs) {
         for (int run = 0; run < runs; run++) {
-            Reading crashed = runOnce(runsSoFar + run);
-            if (crashed != null) {
-                return crashed;
+            Reading crashReading = runOnce(runsSoFar + run);
+            if (crashReading != null) {
+                return crashReading;
             }
         }
         return readAfter(lastSetup);
     }
 
-    /** Runs the programs in the present state. Returns their crash with all programs that led to it, or null. */
+    /**
+     * Runs the programs once in the present state. Returns null if the kernel survives. Otherwise returns a reading
+     * with the crash, and with every program that has run since the initial state.
+     */
     private @Nullable Reading runOnce(int runsSoFar) {
         List<Program> history = new ArrayList<>();
         for (int run = 0; run < runsSoFar; run++) {
@@ -225,11 +234,14 @@ final class LeakDetector {
 
     /** Takes a reading after a program with this setup has run. */
     private Reading readAfter(Call setup) {
-        return runner.readCounters(plainSetup(setup));
+        return runner.readCounters(neutralSetup(setup));
     }
 
-    /** The setup that undoes a program's settings. The swap device stays, since a swapoff would free leaked tags. */
-    private static Call plainSetup(Call setup) {
+    /**
+     * The setup that undoes a program's settings. The swap device stays, since a swapoff would free leaked MTE tags,
+     * and so hide their leak.
+     */
+    private static Call neutralSetup(Call setup) {
         return Runner.bootSettings(setup).with(Arg.SWAP, setup.get(Arg.SWAP));
     }
 }

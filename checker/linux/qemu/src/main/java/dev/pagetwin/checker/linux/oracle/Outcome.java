@@ -17,9 +17,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * @param judged the number of calls that were judged
  * @param failures at most one failure of a call, and then a crash or leaks
- * @param abandoned why the other calls were not judged although nothing failed, or null
- * @param impliedLeaks further counters that have drifted. Reports leave them out, since a leak in {@code failures}
- *     explains them.
+ * @param abandoned the reason why the run was abandoned, or null if it was not
+ * @param monitoring the results of the checks on page tables, TLBs and the state of the kernel
+ * @param impliedLeaks further leak counters that have kept moving. Reports leave them out, since a leak in
+ *     {@code failures} explains them.
  */
 public record Outcome(
         Program program,
@@ -31,7 +32,7 @@ public record Outcome(
         List<Failure> impliedLeaks) {
     /** Creates an outcome without the results of monitors. */
     public Outcome(Program program, Trace trace, int judged, List<Failure> failures, @Nullable String abandoned) {
-        this(program, trace, judged, failures, abandoned, Monitoring.NONE, List.of());
+        this(program, trace, judged, failures, abandoned, Monitoring.NONE, /* impliedLeaks= */ List.of());
     }
 
     /**
@@ -42,18 +43,19 @@ public record Outcome(
      */
     static Outcome judge(Program program, Trace trace, int pageSize, Map<Trace, CallJudge.Prefix> prefixes) {
         CallJudge judge = new CallJudge(program, trace, pageSize, prefixes, checksPageTables(program));
-        Outcome calls = judge.judge();
+        Outcome ofCalls = judge.judge();
         Monitoring monitoring = Monitoring.of(program.calls(), trace).plus(judge.checksMade());
         Failure invariant = monitoring.invariants().failure();
-        if (invariant == null || calls.failure() != null) {
-            return new Outcome(program, trace, calls.judged, calls.failures, calls.abandoned, monitoring, List.of());
+        if (invariant == null || ofCalls.failure() != null) {
+            return new Outcome(program, trace, ofCalls.judged, ofCalls.failures, ofCalls.abandoned, monitoring, /* impliedLeaks= */ List.of());
         }
-        int passed = Math.min(calls.judged, invariant.call() - 1);
-        return new Outcome(program, trace, passed, List.of(invariant), null, monitoring, List.of());
+        // Only the calls before the broken invariant count as judged.
+        int passed = Math.min(ofCalls.judged, invariant.call() - 1);
+        return new Outcome(program, trace, passed, List.of(invariant), /* abandoned= */ null, monitoring, /* impliedLeaks= */ List.of());
     }
 
     /**
-     * Whether a program's page tables are checked. With two CPUs, the other one could be in the middle of changing
+     * Whether a program's page tables are checked. With two CPUs, the second CPU could be in the middle of changing
      * them.
      */
     public static boolean checksPageTables(Program program) {
@@ -70,7 +72,10 @@ public record Outcome(
         return Stream.concat(failures.stream(), impliedLeaks.stream()).toList();
     }
 
-    /** The first failure of a call's results, even if a broken rule or a wrong PTE came before it; or null. */
+    /**
+     * Judges only the results and values that the calls have observed, and returns the first failure or null. So this
+     * finds a wrong value even if a broken rule or a wrong PTE came before it.
+     */
     public @Nullable Failure observed(int pageSize) {
         return new CallJudge(program, trace, pageSize, new HashMap<>(), /* checksPageTables= */ false)
                 .judge()
@@ -94,7 +99,7 @@ public record Outcome(
 
     /** Returns this outcome with one failure in place of its own. */
     public Outcome failing(Failure failure) {
-        return new Outcome(program, trace, judged, List.of(failure), null, monitoring, List.of());
+        return new Outcome(program, trace, judged, List.of(failure), /* abandoned= */ null, monitoring, /* impliedLeaks= */ List.of());
     }
 
     /** Returns this outcome with further failures after its own. */
@@ -102,6 +107,7 @@ public record Outcome(
         return with(later, impliedLeaks);
     }
 
+    /** Returns this outcome with the results of a leak check added. */
     Outcome leaking(Leaks leaks) {
         return with(leaks.reported(), leaks.implied());
     }
@@ -112,6 +118,6 @@ public record Outcome(
         }
         List<Failure> combined =
                 Stream.concat(failures.stream(), later.stream()).toList();
-        return new Outcome(program, trace, judged, combined, null, monitoring, implied);
+        return new Outcome(program, trace, judged, combined, /* abandoned= */ null, monitoring, implied);
     }
 }

@@ -87,7 +87,7 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
      * The order of the program's pages, which is 0 without hugetlb. Shifting the number of a page left by this gives
      * the index of its first descriptor.
      */
-    private int order() {
+    private int hugetlbOrder() {
         return memory.setup().get(Arg.HUGETLB);
     }
 
@@ -99,28 +99,31 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     /**
      * Checks each PTE against its VMA, each contpte block and each hugetlb page. Returns the first failure, or null.
      *
-     * @param reached gets the name of each rule that applied
+     * @param onChecked gets the name of each rule that was checked, for statistics
      */
     @Nullable
-    Failure check(int call, Consumer<String> reached) {
-        int end = Math.min(descriptors.length, memory.pages() << order());
+    Failure check(int call, Consumer<String> onChecked) {
+        int basePages = memory.pages() << hugetlbOrder();
+        int end = Math.min(descriptors.length, basePages);
         // Only the rule for hugetlb applies to a program whose VMAs are not known.
-        Failure failure = memory.unchecked() ? null : checkPtes(end, call, reached);
-        if (failure == null && order() > 0) {
-            return checkHugetlb(end >> order(), call, reached);
+        Failure failure = memory.unchecked() ? null : checkPtes(end, call, onChecked);
+        if (failure == null && hugetlbOrder() > 0) {
+            int hugePages = end >> hugetlbOrder();
+            return checkHugetlb(hugePages, call, onChecked);
         }
         return failure;
     }
 
     /** Checks the descriptors before index {@code end}: each against its VMA, and each contpte block once. */
-    private @Nullable Failure checkPtes(int end, int call, Consumer<String> reached) {
+    private @Nullable Failure checkPtes(int end, int call, Consumer<String> onChecked) {
         int blockSize = Capabilities.blockPages(pageSize);
-        // Contpte blocks are aligned to this index, which need not be the start of the program's pages.
-        int tableBoundary = memory.setup().get(Arg.BELOW) << order();
+        // The setup can place the program's first pages below a page table boundary. Contpte blocks are aligned to that
+        // boundary, and not to the first page.
+        int tableBoundary = memory.setup().get(Arg.BELOW) << hugetlbOrder();
         // The end of the last contpte block that was checked.
         int blockEnd = 0;
         for (int i = 0; i < end; i++) {
-            int page = i >> order();
+            int page = i >> hugetlbOrder();
             Descriptor pte = MmuTrace.leaf(descriptors[i], pageSize);
             // A PTE that gives user space no access fits any VMA.
             String conflict = pte == null || !pte.user() ? null : conflictWithVma(pte, memory.vma(mm, page));
@@ -128,10 +131,11 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
                 return Failure.of(Failure.Kind.WRONG_PTE, call, "page " + page + ": " + conflict);
             }
             if (i >= blockEnd && contiguous(descriptors[i])) {
+                // Rounds i down to the start of its block.
                 int blockStart = i - Math.floorMod(i - tableBoundary, blockSize);
                 blockEnd = blockStart + blockSize;
                 // The block may reach beyond the pages under test. Only the part that was recorded is checked.
-                ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), reached);
+                ContpteRule broken = firstBrokenRule(blockStart, Math.min(blockEnd, end), onChecked);
                 if (broken != null) {
                     String message = "page " + page + " has PTE_CONT. " + broken.sentence();
                     return Failure.ofInvariant(broken.title(), call, message);
@@ -142,12 +146,12 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /** Checks that the entries of each hugetlb page agree with each other. */
-    private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> reached) {
-        int descriptorsPerPage = 1 << order();
+    private @Nullable Failure checkHugetlb(int pages, int call, Consumer<String> onChecked) {
+        int descriptorsPerPage = 1 << hugetlbOrder();
         for (int page = 0; page < pages; page++) {
             int first = page * descriptorsPerPage;
             if (HugetlbRule.applies(descriptors[first])) {
-                reached.accept(HugetlbRule.TITLE);
+                onChecked.accept(HugetlbRule.TITLE);
                 if (!HugetlbRule.holds(descriptors, first, descriptorsPerPage)) {
                     String message = "the entries of page " + page + " differ. " + HugetlbRule.SENTENCE;
                     return Failure.ofInvariant(HugetlbRule.TITLE, call, message);
@@ -169,16 +173,16 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
     }
 
     /**
-     * Checks the contpte block with these descriptors. {@code first} is negative if it starts before the pages under
-     * test.
+     * Checks the contpte block with the descriptors from {@code first} up to {@code end}. {@code first} is negative if
+     * the block starts before the pages under test.
      */
-    private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> reached) {
+    private @Nullable ContpteRule firstBrokenRule(int first, int end, Consumer<String> onChecked) {
         List<@Nullable Descriptor> block = new ArrayList<>();
         for (int i = first; i < end; i++) {
             block.add(i < 0 ? null : MmuTrace.leaf(descriptors[i], pageSize));
         }
         for (ContpteRule rule : ContpteRule.values()) {
-            reached.accept(rule.title());
+            onChecked.accept(rule.title());
             if (!rule.holds(block, Capabilities.blockPages(pageSize))) {
                 return rule;
             }
@@ -186,8 +190,11 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
         return null;
     }
 
-    /** Gives {@code reached} the invariant that the next call tests with each page that it reads. */
-    void count(Call next, Consumer<String> reached) {
+    /**
+     * For statistics: each page that the next call reads tests an invariant, depending on the state of its PTE. Passes
+     * the name of that invariant to {@code onChecked}, once for each page.
+     */
+    void count(Call next, Consumer<String> onChecked) {
 
         boolean readsData = next.type().readsMapped(Content.Field.DATA);
         boolean readsTags = next.type().readsMapped(Content.Field.TAG);
@@ -200,20 +207,25 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
                 continue;
             }
             if (readsData) {
-                reached.accept(state.dataInvariant);
+                onChecked.accept(state.dataInvariant);
             }
             if (readsTags && seesTags(next, page)) {
-                reached.accept(state.tagInvariant);
+                onChecked.accept(state.tagInvariant);
             }
         }
     }
 
-    /** Whether a read of tags gets real ones. A process needs an MTE mapping for that, and a KVM guest does not. */
+    /**
+     * Whether a read of tags gets real tags. A process gets them only from an MTE mapping, and a KVM guest always does.
+     */
     private boolean seesTags(Call read, int page) {
         return read.type().byGuest() || memory.vma(mm, read.va() + page).has(Vma.Flag.MTE);
     }
 
-    /** Returns a remark on a wrong read by the next call: where its page was, and the invariant. May be empty. */
+    /**
+     * Returns a remark for the message about a wrong read by the next call. The remark gives the state of the PTE
+     * before the read, and the invariant that is broken. May be empty.
+     */
     String explain(Call next, Violation.Mismatch wrong) {
         PteState state = stateOf(next, wrong.page());
         if (state == null) {
@@ -228,11 +240,12 @@ public record PageTables(long[] descriptors, Memory memory, int mm, int pageSize
 
     /**
      * Returns the state of the PTE for a page of a call, counted from its first page. Returns null if these tables do
-     * not tell: the call is in another process, races, or has no readable page there.
+     * not tell. That is so if the call is made by another process, if it races with other calls, or if the page is not
+     * readable.
      */
     private @Nullable PteState stateOf(Call next, int page) {
         int va = next.va() + page;
-        int index = va << order();
+        int index = va << hugetlbOrder();
         if (next.mm() != mm || !next.type().takes(Arg.VA) || next.has(Arg.RACE) || index >= descriptors.length) {
             return null;
         }

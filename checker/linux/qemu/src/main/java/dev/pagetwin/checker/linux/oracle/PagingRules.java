@@ -23,8 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>Once the LRU batches are drained, a present small page in a locked VMA is mlocked.
  * </ul>
  *
- * <p>They judge an {@code observe} of three pages in a program that asks for them with {@code setup settled=checked}.
- * Stock kernels break both rules, so a patch is held to one only where its base keeps it.
+ * <p>A program turns the rules on with {@code setup settled=checked}. They are then applied to the pages that each
+ * {@code observe} call reports. Released kernels sometimes break both rules. So a broken rule counts against a patch
+ * only if the unpatched kernel keeps the rule in the same program.
  */
 public final class PagingRules {
     /** The pages that a full reclaim asks for in addition to the program's. They cover the executor's own memory. */
@@ -52,7 +53,7 @@ public final class PagingRules {
 
     private PagingRules() {}
 
-    /** Whether a failure is that of one of these rules. */
+    /** Whether a failure reports that one of the two rules is broken. */
     public static boolean isBroken(Failure failure) {
         return KINDS.contains(failure.kind());
     }
@@ -71,8 +72,9 @@ public final class PagingRules {
     }
 
     /**
-     * Whether a full reclaim after this program must free every page. It need not if swap can run out, if a page may be
-     * pinned or locked, or if the program has a file on a disk, whose dirty pages reclaim does not write.
+     * Whether a full reclaim after this program must free every page. Pages may stay if swap can run out, or if a page
+     * may be pinned or locked. They may also stay if the program has a file on a disk, since reclaim does not write
+     * dirty file pages.
      */
     public static boolean mustReclaimAll(Program program, Memory memory) {
         List<Call> calls = Stream.concat(Stream.of(program.setup()), program.calls().stream())
@@ -130,6 +132,7 @@ public final class PagingRules {
 
     /** Whether the last call, apart from {@code observe} calls, is a full reclaim. */
     private static boolean endsInFullReclaim(Program program, Memory memory) {
+        // The reduction yields the last remaining call, or the setup if there is none.
         Call last = program.calls().stream()
                 .filter(call -> call.type() != CallType.OBSERVE)
                 .reduce(program.setup(), (earlier, later) -> later);
@@ -152,6 +155,7 @@ public final class PagingRules {
      * all, so only pages that show {@code uptodate} are judged.
      */
     private static boolean lacksMlockedFlag(PageState page, Vma vma) {
+        // "head" and "tail" mark the pages of a large folio.
         boolean isSmallPage = page.has("uptodate") && !page.has("head") && !page.has("tail");
         return vma.has(Vma.Flag.LOCKED)
                 && page.has("present")

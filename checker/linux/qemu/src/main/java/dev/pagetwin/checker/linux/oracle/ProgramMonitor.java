@@ -32,8 +32,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>The leak check repeats it for as long as a leak counter grows.
- *   <li>If a TLB rule is broken, which is called a <i>breach</i>, a second monitor repeats everything. Runs are
- *       deterministic, so it knows which events to keep the stacks of for the report.
+ *   <li>If a TLB rule is broken, which is called a <i>breach</i>, the report needs the kernel stacks of events in
+ *       slices that were already dropped. So a second monitor repeats the whole run. Runs are deterministic, so the
+ *       second monitor meets the same events, and this time keeps their stacks.
  * </ul>
  *
  * <p>A <i>leak counter</i> is a number that the kernel shows, such as the objects of a slab cache. Before it is read,
@@ -85,8 +86,8 @@ public final class ProgramMonitor {
     private List<String> forReview = List.of();
 
     /**
-     * The events of the breach that an earlier monitor has found, whose stacks this one keeps. Empty for the first
-     * monitor.
+     * In the second monitor, the events of the breach that the first monitor has found. Their stacks are kept. Empty in
+     * the first monitor.
      */
     private final List<MmuEvent> breachEvents;
 
@@ -141,17 +142,22 @@ public final class ProgramMonitor {
      * @throws GuestException if QEMU fails, or the run is interrupted
      */
     public static Execution run(Runner runner, int start, boolean leaks, long budget, Watcher watcher) {
-        ProgramMonitor first = new ProgramMonitor(runner, budget, watcher, List.of());
+        ProgramMonitor first = new ProgramMonitor(runner, budget, watcher, /* breachEvents= */ List.of());
         Execution execution = first.execute(start, leaks);
         Breach breach = first.breach;
         if (breach == null) {
             return execution;
         }
-        // A second monitor repeats the run to collect the stacks for the report. Its watcher gets no output again.
-        return new ProgramMonitor(runner, budget, watcher::goesOn, eventsOf(breach)).execute(start, leaks);
+        // A second monitor repeats the run to collect the stacks for the report. The user has already seen the
+        // program's output, so only the progress is passed on.
+        Watcher progressOnly = watcher::goesOn;
+        return new ProgramMonitor(runner, budget, progressOnly, eventsOf(breach)).execute(start, leaks);
     }
 
-    /** The events that the report of a breach shows: the store to the page table, and up to two related ones. */
+    /**
+     * The events that the report of a breach shows: the store to the page table, and, if present, the flush and the
+     * event that completes the breach.
+     */
     private static List<MmuEvent> eventsOf(Breach breach) {
         List<MmuEvent> events = new ArrayList<>(List.of(breach.store()));
         MmuEvent flush = breach.flush();
@@ -241,16 +247,17 @@ public final class ProgramMonitor {
     }
 
     /**
-     * Repeats the program for as long as a counter drifts, and records those that never stop as leaks. Returns a phrase
-     * for the report that says what was checked.
+     * Repeats the program for as long as a leak counter keeps moving. Each counter that never stops is recorded as a
+     * leak. Returns a phrase for the report that says what was checked.
      */
     private String findLeaks(Usage initial) {
-        // Read the counters before /proc/meminfo. Their reading is checked for crashes, and a file may warn only once.
+        // Read the counters before hasPoisonedPages() reads /proc/meminfo. Reading a file may trigger a warning that is
+        // printed only once, and only readCounters() checks for warnings.
         Usage usage = readCounters(settlingConsole);
         if (passes() && hasPoisonedPages()) {
             return "no leak check, since it poisons pages";
         }
-        // The counters that are still suspected, each with the least by which a run has moved it.
+        // The counters that are still suspected, each with the smallest amount by which a run has moved it.
         Map<LeakCounter, Long> smallestDrift = usage.driftSince(initial);
         int runs = 1;
         while (runs <= Runner.LEAK_READINGS && !smallestDrift.isEmpty()) {
@@ -259,8 +266,8 @@ public final class ProgramMonitor {
             Usage before = usage;
             usage = passes() ? readCounters(settlingConsole) : Usage.NONE;
             Map<LeakCounter, Long> latest = usage.driftSince(before);
-            // A counter that stands still is dropped, except in the second run. That run frees some of what the first
-            // has left, which could hide a small leak.
+            // A counter that stands still is dropped, except in the second run. The second run frees some memory that
+            // the first run has left behind, and that could hide a small leak.
             if (runs > 2 || !passes()) {
                 smallestDrift.keySet().retainAll(latest.keySet());
             }
@@ -335,7 +342,9 @@ public final class ProgramMonitor {
             return null;
         }
         eventCount += mmu.events().size();
-        for (int i = 0; !breachEvents.isEmpty() && i < mmu.events().size(); i++) {
+        boolean isFirstMonitor = breachEvents.isEmpty();
+        // The second monitor keeps the stacks of the events in the breach.
+        for (int i = 0; !isFirstMonitor && i < mmu.events().size(); i++) {
             if (breachEvents.contains(mmu.events().get(i))) {
                 origins.put(mmu.events().get(i), mmu.origin(i));
             }
@@ -350,7 +359,6 @@ public final class ProgramMonitor {
         forReview = checks.forReview();
         Breach first = checks.firstFailure();
         breach = first;
-        boolean isFirstMonitor = breachEvents.isEmpty();
         return first == null || isFirstMonitor ? null : BreachReport.of(first, this::origin, runner.symbols());
     }
 

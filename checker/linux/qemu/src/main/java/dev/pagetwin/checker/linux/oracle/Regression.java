@@ -26,7 +26,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>a call has a result or reads a value that {@link Compatibility} rejects, given what the base did;
  *   <li>the program completes on the base, and ends early with the patch;
- *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one.
+ *   <li>the base keeps the {@link PagingRules}, and the patched kernel breaks one of them.
  * </ul>
  *
  * <p>A run <i>ends early</i> if it is abandoned, which means that it neither passes nor fails. The kernel may have
@@ -58,7 +58,10 @@ public final class Regression {
         return endsEarly(outcome) || brokenPagingRule(outcome) != null;
     }
 
-    /** Whether the specification allows what a call has observed, although the base may do better. */
+    /**
+     * Whether only a comparison with the base can judge what a call has observed. For example, the specification allows
+     * a call to fail, but it is a regression if the same call succeeds on the base.
+     */
     private static boolean needsComparison(Program program, Call call, Observation seen) {
         boolean unexpectedError = seen.result() < 0 && !call.has(Arg.ERROR);
         // In an "unchecked" program, the specification does not judge what an access reads.
@@ -80,6 +83,7 @@ public final class Regression {
             return false;
         }
         Program program = outcome.program();
+        // The calls that were judged, and the call at which the run was abandoned.
         List<Call> startedCalls = program.calls()
                 .subList(0, Math.min(outcome.judged() + 1, program.calls().size()));
         // The setup is call 0.
@@ -90,10 +94,14 @@ public final class Regression {
                 && Errno.text(setup.seen().result()).equals("ENOMEM");
         boolean hasIncomparableCall = startedCalls.stream()
                 .anyMatch(call -> CallTable.row(call.type()).has(CallRow.Flag.NOT_COMPARED));
-        return startedCalls.size() <= Compatibility.comparableCalls(program) && !lacksHugePages && !hasIncomparableCall;
+        boolean endsInComparablePart = startedCalls.size() <= Compatibility.comparableCalls(program);
+        return endsInComparablePart && !lacksHugePages && !hasIncomparableCall;
     }
 
-    /** Whether a failure says that a program completes only on the base. Its title is the reason for the early end. */
+    /**
+     * Whether a failure says that a program completes only on the base. The title of such a failure is the reason why
+     * the patched run was abandoned.
+     */
     public static boolean isEarlyEnd(Failure failure) {
         return failure.kind() == Failure.Kind.REGRESSION && failure.call() == 0;
     }
@@ -121,11 +129,12 @@ public final class Regression {
 
     /**
      * Compares the runs of one program, and returns the first regression or null. Calls from the first failure on are
-     * not compared. Nor is it a regression to differ from a base that reads stale memory.
+     * not compared. A difference is also ignored if the base has read stale memory, since then the base is wrong.
      */
     public static @Nullable Failure between(Outcome base, Outcome patched) {
         Violation violation = Compatibility.regression(patched.program(), observations(base), observations(patched));
         if (violation == null) {
+            // The other two kinds of regression count only if the program completes on the base.
             if (!base.completed()) {
                 return null;
             }
@@ -173,7 +182,10 @@ public final class Regression {
         };
     }
 
-    /** Whether a run has the wrong value or the early end that a regression records. This needs no run on the base. */
+    /**
+     * Whether a run shows a known regression again: the same wrong value, or the same early end. This needs no run on
+     * the base.
+     */
     public static boolean shownBy(Outcome outcome, Failure regression) {
         if (isEarlyEnd(regression)) {
             return regression.subject().equals(outcome.abandoned());
@@ -197,7 +209,10 @@ public final class Regression {
         return access.fault() == Fault.NONE && access.content().get(field, mismatch.granule()) == mismatch.found();
     }
 
-    /** The number of calls before the first failure. A failure that names no call may have come from any. */
+    /**
+     * The number of calls before the first failure. A failure that names no call may have come from any call, so the
+     * number is then 0.
+     */
     private static int callsBeforeFailure(Outcome outcome) {
         int calls = outcome.program().calls().size();
         for (Failure failure : outcome.failures()) {

@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link #run}: runs a program from the initial state, with every oracle but the leak check;
  *   <li>{@link #check}: the same with the leak check, which repeats the program;
- *   <li>{@link #next}: runs a program in the state that the last one has left;
+ *   <li>{@link #next}: runs a program in the state that the previous program has left;
  *   <li>{@link #pauseAfter} and {@link #resume}: stop after a program's calls, and try further calls from there.
  * </ul>
  *
@@ -68,7 +68,10 @@ public final class Runner implements AutoCloseable {
     /** How much faster than other code QEMU runs hibernation's loops, which copy memory. */
     private static final int COPY_SPEEDUP = 3;
 
-    /** The VMs that stay booted. Two let shrinking try another setup and come back without a boot. */
+    /**
+     * The VMs that stay booted. With two VMs, shrinking can try another setup and then return to the first without a
+     * boot.
+     */
     private static final int MAX_VMS = 2;
 
     /** The call number of a failure that belongs to no call. Calls are numbered from 1. */
@@ -101,7 +104,8 @@ public final class Runner implements AutoCloseable {
     private final Map<Trace, CallJudge.Prefix> judgedPrefixes = new WeakHashMap<>();
 
     /**
-     * The programs that had run when the current VM took its snapshot. A run after the same programs only restores it.
+     * The programs that had run when the current VM took its snapshot. If {@link #run(List, Program, boolean)} gets the
+     * same earlier programs again, it restores the snapshot instead of running them.
      */
     private List<Program> snapshotPrograms = List.of();
 
@@ -149,7 +153,7 @@ public final class Runner implements AutoCloseable {
      *
      * @param crash a crash while the programs were repeated or the counters read, or null. With a crash, {@code usage}
      *     is empty.
-     * @param ran if a program has crashed the kernel, all programs from the initial state up to that one; else empty
+     * @param ran if a program has crashed the kernel, all programs that have run since the initial state; else empty
      */
     public record Reading(Usage usage, @Nullable Failure crash, List<Program> ran) {
         Reading(Usage usage, @Nullable Failure crash) {
@@ -194,7 +198,10 @@ public final class Runner implements AutoCloseable {
         return START_COST + trace.instructions() / CALL_INSTRUCTIONS;
     }
 
-    /** The part of a setup that is fixed at boot. Programs can follow each other in one VM only if they agree in it. */
+    /**
+     * The part of a setup that is fixed at boot. Programs can follow each other in one VM only if this part of their
+     * setups is equal.
+     */
     public static Call bootSettings(Call setup) {
         return DEFAULT_SETUP
                 .with(Arg.CPUS, setup.get(Arg.CPUS))
@@ -275,7 +282,7 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs a program in the state that the last one has left, with every oracle but the leak check.
+     * Runs a program in the state that the previous program has left, with every oracle but the leak check.
      *
      * @param profile whether the trace records the timing of each call
      * @throws Crash if the kernel crashes before any call
@@ -314,6 +321,7 @@ public final class Runner implements AutoCloseable {
         Outcome outcome = resume(program, /* unchecked= */ false);
         if (outcome.paused()) {
             vm().save();
+            // The cache is keyed by the program alone, so it must not hold a state that an earlier program has changed.
             pausedOutcome = earlier == null ? outcome : null;
         }
         return outcome;
@@ -360,14 +368,17 @@ public final class Runner implements AutoCloseable {
             return outcome;
         }
         if (wrongValue != null && isCloserToCause(wrongValue, crash, trace)) {
+            // Report the wrong value first, with the report of the crash as its detail. The crash is the second
+            // failure.
             return outcome.failing(wrongValue.followedBy(crash)).withFurtherFailures(List.of(crash));
         }
         return outcome.failing(crash);
     }
 
     /**
-     * Whether a wrong value says more about the bug than a crash in the same run. It normally does, since it names a
-     * call. The exceptions are a call that never returned, and a TLB rule that was broken no later.
+     * Whether a wrong value says more about the bug than a crash in the same run. It normally does, since a wrong value
+     * names a call. There are two exceptions: that call never returned, or a TLB rule was broken in the same or an
+     * earlier call.
      */
     private static boolean isCloserToCause(Failure wrongValue, Failure crash, Trace trace) {
         boolean breachCameFirst =
@@ -383,12 +394,12 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome run(Program program) {
-        return run(List.of(), program, /* profile= */ false);
+        return run(/* earlier= */ List.of(), program, /* profile= */ false);
     }
 
     /**
-     * Runs a program after earlier ones, without a leak check. If an earlier one crashes the kernel, returns its
-     * outcome.
+     * Runs the {@code earlier} programs and then a program, without a leak check. If an earlier program crashes the
+     * kernel, returns the outcome of that program.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -419,7 +430,7 @@ public final class Runner implements AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public Outcome check(Program program) {
-        return check(List.of(), program, LEAK_READINGS);
+        return check(/* earlier= */ List.of(), program, LEAK_READINGS);
     }
 
     /**
@@ -436,7 +447,7 @@ public final class Runner implements AutoCloseable {
         if (outcome.crashed()) {
             return outcome;
         }
-        Reading drift = leakDetector(programs).drift(readings, counter -> true);
+        Reading drift = leakDetector(programs).drift(readings, /* needsConfirmation= */ counter -> true);
         Failure crash = drift.crash();
         if (crash != null) {
             return outcome.withFurtherFailures(List.of(crash.withoutCallNumber()));
@@ -497,7 +508,8 @@ public final class Runner implements AutoCloseable {
     }
 
     /**
-     * Runs programs from the initial state, and returns those that moved one of these counters or crashed the kernel.
+     * Runs programs from the initial state, and returns each program that has moved one of these counters or crashed
+     * the kernel.
      *
      * @throws Crash if the kernel crashes before any call
      * @throws GuestException if QEMU fails
@@ -518,7 +530,7 @@ public final class Runner implements AutoCloseable {
 
     /**
      * Does work that only a cache miss has made necessary, and so must not count towards a budget or the coverage.
-     * During the work, {@link #cost} and {@link #coverage} count it alone.
+     * During the work, {@link #cost} and {@link #coverage} start from zero. Afterwards their old values are restored.
      */
     <T> T withoutAccounting(Supplier<T> work) {
         long costBefore = cost;
@@ -535,13 +547,13 @@ public final class Runner implements AutoCloseable {
     }
 
     /** Applies a setup that undoes the last program's settings, lets the kernel settle, and reads its counters. */
-    Reading readCounters(Call plainSetup) {
+    Reading readCounters(Call neutralSetup) {
         cost += READING_COST;
-        Outcome afterPlainSetup = next(new Program(plainSetup, List.of()), /* profile= */ false);
-        if (afterPlainSetup.crashed()) {
-            return new Reading(Usage.NONE, afterPlainSetup.failure());
+        Outcome afterSetup = next(new Program(neutralSetup, List.of()), /* profile= */ false);
+        if (afterSetup.crashed()) {
+            return new Reading(Usage.NONE, afterSetup.failure());
         }
-        errorsBetweenPrograms.addAll(afterPlainSetup.trace().errors());
+        errorsBetweenPrograms.addAll(afterSetup.trace().errors());
         Trace settling = vm().settle();
         Failure crash = crashOutsideCalls(settling);
         errorsBetweenPrograms.addAll(settling.errors());
@@ -556,7 +568,10 @@ public final class Runner implements AutoCloseable {
         return reading;
     }
 
-    /** Returns the crash or broken TLB rule in a trace that has no calls, such as that of settling; or null. */
+    /**
+     * Returns the crash or broken TLB rule in a trace that has no calls, such as the trace of settling. Returns null if
+     * there is none.
+     */
     private @Nullable Failure crashOutsideCalls(Trace trace) {
         return findCrashOrBreach(trace, NO_CALL, Monitoring.of(List.of(), trace));
     }
@@ -618,7 +633,7 @@ public final class Runner implements AutoCloseable {
         return cached;
     }
 
-    /** Releases the VMs. The next use takes others. */
+    /** Releases the VMs. If the runner is used again, it gets new VMs from the image. */
     @Override
     public void close() {
         vms.forEach(image::release);

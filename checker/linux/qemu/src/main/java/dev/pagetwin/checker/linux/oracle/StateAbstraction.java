@@ -64,8 +64,9 @@ final class StateAbstraction {
         int frames = Math.max(1, guest.frames().size());
         int slots = Math.max(1, guest.slots().size());
         int vas = Math.max(frames, guest.mappings().size());
-        // Only the numbers of addresses, frames, slots and file offsets (frames + slots) matter. The rest is minimal.
-        Bounds bounds = new Bounds(1, vas, frames, slots, 1, 1, 1, Profile.DEFAULT, frames + slots, 0, 1, 0, List.of());
+        // Only the numbers of addresses, frames, slots and file offsets matter. All other bounds are minimal.
+        int fileOffsets = frames + slots;
+        Bounds bounds = new Bounds(1, vas, frames, slots, 1, 1, 1, Profile.DEFAULT, fileOffsets, 0, 1, 0, List.of());
         StateAbstraction state = new StateAbstraction(guest, Machine.boot(bounds));
         for (int i = 0; i < guest.frames().size(); i++) {
             state.addFrame(Pfn.of(i), guest.frames().get(i));
@@ -87,7 +88,7 @@ final class StateAbstraction {
     static Machine pmdMapping(Mapping mapping) {
         int pages = 2;
         int folios = mapping.blockFolios();
-        int folioOrder = pages - folios;
+        int folioOrder = pages - folios; // one folio of order 1, or two folios of order 0
         Machine machine = Machine.boot(new Bounds(1, pages, pages, pages, 1, 1, 1, Profile.DEFAULT).withOrder(1));
         for (int i = 0; i < pages; i++) {
             if (i < folios) {
@@ -96,10 +97,14 @@ final class StateAbstraction {
             Pte pte = new Pte.Present(Pfn.of(i), Prot.RO, /* tagged= */ false, /* dirty= */ false);
             machine = machine.withPte(MM, Va.of(i), pte);
         }
+        // A Leaf marks the two PTEs as one PMD mapping.
         return machine.withMm(MM, machine.mm(MM).withLeaf(Va.of(0), new Leaf(1)));
     }
 
-    /** Adds a frame's page. If the frame has an owner, also adds its folio, and its place in the file or its pin. */
+    /**
+     * Adds the page of a frame. If the frame is in use by a process or a file, also adds its folio. A file page is then
+     * entered in the file, and a pinned anonymous page gets a pin.
+     */
     private void addFrame(Pfn id, Frame frame) {
 
         machine = machine.withPage(id, new Page(0, machine.blank().tags(), tagState(frame), frame.is(Flag.EXCLUSIVE)));
@@ -132,13 +137,15 @@ final class StateAbstraction {
         if (use == Use.FREE) {
             return SlotState.FREE;
         }
-        return use == Use.CACHED && machine.cachedAt(id) == null ? SlotState.IN_SLOT_CACHE : SlotState.IN_USE;
+        boolean isInSlotCache = use == Use.CACHED && machine.cachedAt(id) == null;
+        return isInSlotCache ? SlotState.IN_SLOT_CACHE : SlotState.IN_USE;
     }
 
     private void addSlot(SlotId id, GuestState.Slot slot) {
         SlotState state = slotState(id, slot.use());
         machine = machine.withSlot(id, new Slot(state, 0));
         if (slot.use() == Use.SHMEM) {
+            // In the file, the swapped-out pages follow the frames. bounds().pages() is the number of frames.
             Offset offset = Offset.of(machine.bounds().pages() + id.index());
             machine = machine.withFile(machine.file().with(offset, new FileEntry.Swapped(id)));
         }
@@ -151,6 +158,7 @@ final class StateAbstraction {
         Pfn page = Pfn.of(
                 indexOfFirst(guest.frames().size(), i -> guest.frames().get(i).pfn() == mapping.pfn()));
 
+        // Null for an invalid entry, which here is a PROT_NONE mapping.
         Descriptor bits = MmuTrace.leaf(mapping.descriptor(), ANY_PAGE_SIZE);
         Prot prot = Prot.NONE;
         if (bits != null && bits.user()) {
@@ -176,7 +184,7 @@ final class StateAbstraction {
     /**
      * Returns the kernel's own reference counts, map counts and swap counts, for the invariants to compare with the
      * machine. LRU batches, pipes and buffers hold references that the plugin cannot see. So a reference count is
-     * capped at the expected one, and only a count that is too low can fail.
+     * capped at the value that the machine expects, and only a count that is too low can fail.
      */
     static Accounting accounting(GuestState guest, Machine machine) {
         List<Frame> frames = guest.frames();

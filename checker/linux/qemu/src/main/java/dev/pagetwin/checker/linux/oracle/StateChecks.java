@@ -35,8 +35,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>After each call, our QEMU plugin reads the kernel's frames, swap slots and mappings into a {@link GuestState}.
  * {@link StateAbstraction} translates that into a state of the specification, on which the same invariants and monitors
- * run as on the model. Only those run that declare that a kernel's state suffices for them. A failure is then described
- * in the guest's terms again.
+ * run as on the model. Each invariant and monitor declares what it needs to know, and runs only if a real kernel's
+ * state provides that. A failure is then described in the guest's terms again.
  *
  * <p>An <i>invariant</i> is a rule about one state, and a <i>monitor</i> is a rule about hardware events. Here the
  * monitors get made-up events that describe the contpte blocks of the state.
@@ -47,7 +47,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record StateChecks(
         Map<String, Long> reached, @Nullable Failure failure) {
     /** The result if no state was read. */
-    static final StateChecks NONE = new StateChecks(Map.of(), null);
+    static final StateChecks NONE = new StateChecks(Map.of(), /* failure= */ null);
 
     /** The invariants that are checked, each with the part of the state that must be read for it. */
     public static final Map<String, Part> CHECKED = partsByInvariant();
@@ -102,7 +102,7 @@ public record StateChecks(
                 return new StateChecks(reached, failure);
             }
         }
-        return new StateChecks(reached, null);
+        return new StateChecks(reached, /* failure= */ null);
     }
 
     /**
@@ -128,7 +128,8 @@ public record StateChecks(
             GuestState guest, Machine machine, Accounting accounting, int call, Map<String, Long> reached) {
         for (Invariant invariant : INVARIANTS) {
             Checks checks = new Checks();
-            if (hasAnythingToCheck(guest, CHECKED.getOrDefault(invariant.name(), Part.PAGES))) {
+            Part neededPart = CHECKED.getOrDefault(invariant.name(), Part.PAGES);
+            if (hasAnythingToCheck(guest, neededPart)) {
                 invariant.judge(machine, accounting, checks);
             }
             addCounts(invariant.name(), checks, reached);
@@ -202,6 +203,7 @@ public record StateChecks(
         HardwareEvent.Translation contiguous = new HardwareEvent.Translation(
                 Pfn.of(0), /* contiguous= */ true, /* writable= */ false, /* writes= */ false, /* tagged= */ false);
         return guest.mappings().stream()
+                // A mapping that is part of a block, but not of a PMD mapping, is in a contpte block.
                 .filter(mapping -> mapping.blockFolios() > 0 && !mapping.pmd())
                 .<HardwareEvent>map(mapping -> new HardwareEvent.BlockAfterStep(
                         MmId.of(0),
@@ -220,9 +222,11 @@ public record StateChecks(
      * Describes the mapping, slot or frame at which the first check has failed.
      *
      * <p>The specification names a place by a list of ids, such as a process and an address. The type of the last id
-     * gives the kind of object, and its number the index in the guest's list; see {@link StateAbstraction}.
+     * gives the kind of object, and the number of that id is the index in the guest's list; see
+     * {@link StateAbstraction}.
      */
     private static String describeFailedPlace(GuestState guest, Checks checks) {
+        // checks.broken() lists the places at which the invariant does not hold.
         List<Object> place = checks.broken().get(0).parts();
         Object id = place.isEmpty() ? null : place.get(place.size() - 1);
         if (id instanceof Va va) {
@@ -241,7 +245,7 @@ public record StateChecks(
                     ? describe(guest, guest.frames().get(offset.index()))
                     : describe(guest, guest.slots().get(offset.index() - frames));
         }
-        // Accounting lists leaked tags as text, for which StateAbstraction has used the name of their slot.
+        // For leaked tags the place is a string: the name of their slot. See StateAbstraction.freeSlotsWithTags.
         for (int i = 0; i < guest.slots().size(); i++) {
             if (SlotId.of(i).toString().equals(id)) {
                 return describe(guest, guest.slots().get(i));

@@ -13,9 +13,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Reads the structures and enumerations from a kernel's BPF Type Format data, {@code /sys/kernel/btf/vmlinux}. The
  * kernel's {@code Documentation/bpf/btf.rst} defines the format.
  *
- * <p>The data has a header, a list of types and a table of names. Each type is three 32-bit words: the offset of its
- * name, its kind and its number of items, and its size. Its items follow it. A member of a structure is three words
- * (name, type id, offset in bits), and an enumerator is two (name, value).
+ * <p>The data has a header, a list of types and a table of names. Each type is three 32-bit words. The first is the
+ * offset of its name, the second holds its kind and its number of items, and the third is its size. Its items follow
+ * it. A member of a structure is three words (name, type id, offset in bits), and an enumerator is two (name, value).
  */
 final class Btf {
     private static final short MAGIC = (short) 0xeb9f;
@@ -40,7 +40,7 @@ final class Btf {
     /** The second word of a type has its kind in bits 24 to 28, and its number of items in the low 16 bits. */
     private static final int KIND_SHIFT = 24, KIND_MASK = 0x1f, COUNT_MASK = 0xffff;
 
-    /** Above these bits of a member's offset is the width of a bit field. */
+    /** The bits of a member's third word that hold its offset. The higher bits hold the width of a bit field. */
     private static final int BIT_OFFSET_MASK = 0xffffff;
 
     /**
@@ -83,6 +83,7 @@ final class Btf {
         if (bytes.length < HEADER_BYTES || data.getShort(0) != MAGIC) {
             throw new Unsupported("the kernel has no BTF; build it with CONFIG_DEBUG_INFO_BTF");
         }
+        // The offsets in the header count from the end of the header.
         int body = data.getInt(HEADER_LENGTH);
         Btf btf = new Btf(data, body + data.getInt(NAMES_START));
         int at = body + data.getInt(TYPES_START);
@@ -98,7 +99,8 @@ final class Btf {
         int info = data.getInt(at + Integer.BYTES);
         int kind = (info >> KIND_SHIFT) & KIND_MASK;
         int count = info & COUNT_MASK;
-        Type type = new Type(kind, data.getInt(at + 2 * Integer.BYTES), count, at + TYPE_BYTES);
+        int size = data.getInt(at + 2 * Integer.BYTES);
+        Type type = new Type(kind, size, count, at + TYPE_BYTES);
         types.add(type);
         if (kind == STRUCT) {
             structs.putIfAbsent(name(at), type);
@@ -144,7 +146,8 @@ final class Btf {
             return null;
         }
         for (int item = type.items(); item < type.end(); item += MEMBER_BYTES) {
-            long offset = (data.getInt(item + 2 * Integer.BYTES) & BIT_OFFSET_MASK) / Byte.SIZE;
+            int bitOffset = data.getInt(item + 2 * Integer.BYTES) & BIT_OFFSET_MASK;
+            long offset = bitOffset / Byte.SIZE;
             String name = name(item);
             if (name.equals(member)) {
                 return offset;

@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Checks that the model can explain what a real kernel does, for {@code pagetwin linux conform}. It makes the same
- * system calls on Linux and on the model, and compares the states of their pages after each.
+ * system calls on Linux and on the model, and compares the states of their pages after each call.
  *
  * <p>A {@link KernelWorkload} has a <i>start</i>, which is a fixed list of calls, and a set of calls to try after it in
  * every order. The search is breadth first:
@@ -109,16 +109,19 @@ public final class Conformance {
         Identity identity() {
             List<Vma> vmas = new ArrayList<>();
             for (int mm = 0; mm < Memory.PROCESSES; mm++) {
-                for (int va = 0; memory.alive(mm) && va < memory.pages(); va++) {
+                boolean isAlive = memory.alive(mm);
+                for (int va = 0; isAlive && va < memory.pages(); va++) {
                     vmas.add(memory.vma(mm, va));
                 }
             }
-            // The model's states show the same pages, so any of them will do for the rest.
+            // All of the model's states in this node show the same pages. The holes and the pins are taken from an
+            // arbitrary state.
             Machine sample = model.iterator().next().machine();
             List<Boolean> holes = sample.bounds().offsetIds().stream()
                     .map(offset -> !sample.file().entries().has(offset))
                     .toList();
-            // Dirty bits would multiply the states, and they decide the fate only of a lazyfree page.
+            // Dirty bits would multiply the states. They are kept only for a lazyfree page (MADV_FREE), where they
+            // decide whether reclaim discards the page.
             List<AbstractPage> relevant = pages.stream()
                     .map(page -> page.folio() == AbstractPage.Backing.LAZYFREE ? page : page.without(DIRTY))
                     .toList();
@@ -139,7 +142,10 @@ public final class Conformance {
      */
     private record EndState(String workload, Call setup, List<String> addresses, Identity identity) {}
 
-    /** From how many end states of one litmus test the search goes on. Each costs up to a few hundred calls. */
+    /**
+     * The most end states of one litmus test from which the search tries further calls. Each costs up to a few hundred
+     * calls.
+     */
     static final int MAX_FOLLOWED = 4;
 
     /** The dirty bits of a PTE and of a folio. */
@@ -160,7 +166,7 @@ public final class Conformance {
     /** The size of the search, by the name of the workload. */
     final Map<String, Searched> searched = new LinkedHashMap<>();
 
-    /** The features that the model lacks, and for which calls were left out. */
+    /** The features that the model lacks. Calls that need one of them were left out. */
     final Set<String> lacking = new TreeSet<>();
 
     /** For each workload whose start did not run to its end on both sides, the call at which it stopped. */
@@ -178,7 +184,7 @@ public final class Conformance {
     private final PageSource linux;
 
     /** The operations that the kernel's release has, and its usual choices of policy. */
-    private final Choosing release;
+    private final Choosing releaseChoices;
 
     private final Progress progress;
 
@@ -192,20 +198,20 @@ public final class Conformance {
      */
     public Conformance(PageSource linux, Choosing release, Progress progress) {
         this.linux = linux;
-        this.release = release;
+        this.releaseChoices = release;
         this.progress = progress;
     }
 
     /**
      * Makes every call of a workload in every state, down to the workload's depth. A sequence ends at its first
-     * mismatch, unless that is a minor one. Of the workloads with one name, only the first {@value #MAX_FOLLOWED} with
-     * distinct end states go beyond their start.
+     * mismatch, unless that is a minor one. The cases of a litmus test are workloads with the same name. The search
+     * goes beyond the start only for the first {@value #MAX_FOLLOWED} cases that end in distinct states.
      *
      * @throws Unsupported if the kernel's state cannot be read
      */
     public void search(KernelWorkload workload) {
         int comparedBefore = comparedCalls;
-        WorkloadModel model = new WorkloadModel(workload, release);
+        WorkloadModel model = new WorkloadModel(workload, releaseChoices);
         List<Node> level = runStart(model);
         Set<Identity> visited = new HashSet<>();
         level.forEach(node -> visited.add(node.identity()));
@@ -219,14 +225,17 @@ public final class Conformance {
         searched.merge(workload.name(), size, Searched::plus);
     }
 
-    /** Compares the calls of a workload's start. Returns the node after them, or nothing if they were cut short. */
+    /**
+     * Compares the calls of a workload's start. Returns a list with the node after them, or an empty list if they were
+     * cut short.
+     */
     private List<Node> runStart(WorkloadModel model) {
         KernelWorkload workload = model.workload();
         Memory memory = Memory.initial(workload.start().setup());
-        Node boot = new Node(List.of(), memory, model.pages(model.boot()), Set.of(model.boot()), Set.of(), Set.of());
+        Node boot = new Node(/* calls= */ List.of(), memory, model.pages(model.boot()), Set.of(model.boot()), /* ignored= */ Set.of(), /* limits= */ Set.of());
         List<Node> level = List.of(boot);
         for (Call call : workload.start().calls()) {
-            level = expand(model, level, List.of(call), new HashSet<>());
+            level = expand(model, level, List.of(call), /* visited= */ new HashSet<>());
             if (level.isEmpty()) {
                 cutShort.putIfAbsent(workload.name(), call);
             }
@@ -311,7 +320,8 @@ public final class Conformance {
                     new LinkedHashSet<>(results.keySet()),
                     limits);
             addMismatch(mismatch);
-            // If only minor flags differ, go on, and ignore them from here on.
+            // If only minor flags (the contiguous bit and the dirty bits) differ, go on, and ignore these flags from
+            // here on.
             Set<Flag> ignored = new HashSet<>(node.ignored());
             Mismatch.MINOR.stream().filter(mismatch::concerns).forEach(ignored::add);
             List<AbstractPage> masked = withoutFlags(ignored, observed);
@@ -321,7 +331,7 @@ public final class Conformance {
                     ? null
                     : new Node(program.calls(), memory, masked, nearlyAgreeing, ignored, limits);
         }
-        // Record the arrows that the call must have taken. A call that has changed no page is no evidence for any.
+        // Record the arrows that the call must have taken. A call that has changed no page proves no arrow.
         boolean hasChangedPage = !withoutFlags(DIRTY, observed).equals(withoutFlags(DIRTY, node.pages()));
         if (hasChangedPage) {
             for (Sighting sighting : ends.surelyTaken(agreeing)) {

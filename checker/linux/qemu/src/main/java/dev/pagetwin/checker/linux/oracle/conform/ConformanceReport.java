@@ -37,8 +37,8 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     }
 
     /**
-     * Drops the titles that were not seen. A search of only some workloads need not show every limit, so they are not
-     * stale.
+     * Returns this report without the listed titles that Linux has not shown. Use it after a search of only some
+     * workloads, where an unseen title does not mean that its limit is stale.
      */
     public ConformanceReport withoutUnseenLimits() {
         Map<ModelLimit, List<String>> seen = new LinkedHashMap<>(limits);
@@ -63,13 +63,14 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
     /**
      * The mismatches with this title that no limit explains.
      *
-     * <p>Some limits have a {@link PlanLimit}, which the model reports whenever a call runs into it. Such a limit
-     * explains a mismatch only if it was reported in the calls of that mismatch. Otherwise {@code pagetwin linux run}
-     * would not warn the user of it.
+     * <p>Some limits have a {@link PlanLimit}, which the model reports whenever a call runs into it. A limit of this
+     * kind explains a mismatch only if the model has reported it during the calls of that mismatch. Otherwise
+     * {@code pagetwin linux run} would give the user no warning of the difference.
      */
     private List<Mismatch> unexplained(String title) {
         List<Mismatch> left = new ArrayList<>(mismatches(title));
         limits.forEach((limit, titles) -> {
+            // Null if the model never reports this limit. Then the limit explains every mismatch with its titles.
             PlanLimit reported = limit.name();
             if (titles.contains(title)) {
                 left.removeIf(
@@ -161,7 +162,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return table;
     }
 
-    /** Adds a row with the size of each set, and the number of elements that only it has. */
+    /** Adds a row with the size of each set, and the number of its elements that the other set lacks. */
     private static <T extends Record> void addCounts(Table table, String name, Set<T> linux, Set<T> model) {
         long inBoth = linux.stream().filter(model::contains).count();
         table.row(name, linux.size(), model.size(), linux.size() - inBoth, model.size() - inBoth);
@@ -182,7 +183,7 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         return lines;
     }
 
-    /** The paragraph for unexplained mismatches with one title, which shows the one with the shortest program. */
+    /** The paragraph for unexplained mismatches with one title, which shows the mismatch with the shortest program. */
     private static List<String> describe(List<Mismatch> alike) {
         Mismatch shortest = Collections.min(
                 alike,
@@ -190,7 +191,8 @@ public record ConformanceReport(Conformance search, Map<ModelLimit, List<String>
         List<String> lines = new ArrayList<>();
         lines.add("difference: " + shortest.title() + " (" + Phrases.count(alike.size(), "call") + ")");
         if (!shortest.failure().isEmpty()) {
-            // The calls may reproduce a security bug of a released kernel.
+            // Linux has failed a check. The calls are not printed, since they may reproduce a security bug of a
+            // released kernel.
             return lines;
         }
         lines.addAll(Wrap.words("  calls      ", shortest.program().toString().replace("\n", "; ")));

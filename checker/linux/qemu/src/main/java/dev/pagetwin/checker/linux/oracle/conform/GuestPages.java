@@ -42,9 +42,9 @@ public final class GuestPages {
         if (page.mapcount() == 0) {
             return page;
         }
-        int block = procfs.has("cont") ? CONT_PTES : 1;
-        int first = procfs.page() / block * block;
-        boolean dirty = Arrays.stream(descriptors, first, first + block).anyMatch(GuestPages::isDirty);
+        int ptesInBlock = procfs.has("cont") ? CONT_PTES : 1;
+        int first = procfs.page() - procfs.page() % ptesInBlock;
+        boolean dirty = Arrays.stream(descriptors, first, first + ptesInBlock).anyMatch(GuestPages::isDirty);
         return page.with(Flag.DIRTY_PTE, dirty).with(Flag.DIRTY_FOLIO, procfs.has("dirty"));
     }
 
@@ -52,11 +52,13 @@ public final class GuestPages {
      * Software marks a PTE dirty with {@code PTE_DIRTY}, and hardware by clearing {@code PTE_RDONLY} of a writable one.
      */
     private static boolean isDirty(long pte) {
-        return (pte & PTE_DIRTY) != 0 || (pte & (PTE_WRITE | PTE_RDONLY)) == PTE_WRITE;
+        boolean softwareDirty = (pte & PTE_DIRTY) != 0;
+        boolean hardwareDirty = (pte & PTE_WRITE) != 0 && (pte & PTE_RDONLY) == 0;
+        return softwareDirty || hardwareDirty;
     }
 
     /**
-     * As {@link #find}, for a stock kernel with 4K pages.
+     * Returns the whole state of a page like {@link #find}, for a distribution's kernel with 4K pages.
      *
      * @throws Unsupported if the plugin and procfs disagree, which means that the kernel's layout is wrong
      */
@@ -82,6 +84,7 @@ public final class GuestPages {
         if (procfs.has("zero")) {
             return present(descriptor, Backing.ZERO_PAGE).with(Flag.PMD, procfs.has("thp"));
         }
+        // MADV_FREE clears the swapbacked flag of an anonymous page.
         Backing anonymous = procfs.has("swapbacked") ? Backing.ANON : Backing.LAZYFREE;
         return present(descriptor, procfs.has("anon") ? anonymous : Backing.SHMEM)
                 .with(Flag.PMD, procfs.has("block"))
@@ -112,14 +115,16 @@ public final class GuestPages {
     }
 
     /**
-     * Whether a mapping with the right descriptor is that of this page. Only the pages of a THP under a PMD share a
-     * descriptor, and they are told apart by their index in the PMD.
+     * Whether a mapping belongs to this page, given that its descriptor matches. Normally the descriptor is enough. But
+     * all pages of a PMD-mapped THP share one descriptor, so their index within the PMD must match too. A hugetlb page
+     * ("huge") counts as a single page.
      */
     private static boolean isAt(GuestState.Mapping mapping, PageState procfs, int pageSize) {
         int pmdPages = pageSize / Long.BYTES;
+        long indexInPmd = mapping.address() / pageSize % pmdPages;
         return !mapping.pmd()
                 || procfs.has("huge")
-                || mapping.address() / pageSize % pmdPages == procfs.page() % pmdPages;
+                || indexInPmd == procfs.page() % pmdPages;
     }
 
     private static AbstractPage present(long descriptor, Backing folio) {
@@ -132,7 +137,8 @@ public final class GuestPages {
     }
 
     /**
-     * Adds what the plugin has read of a page's frame. Returns null if it has no such frame with the same map count.
+     * Adds what the plugin has read of a page's frame. Returns null if the plugin has not read this frame, or if its
+     * map count differs from procfs.
      */
     private static @Nullable AbstractPage withFrame(AbstractPage page, long pfn, GuestState state) {
         for (GuestState.Frame frame : state.frames()) {

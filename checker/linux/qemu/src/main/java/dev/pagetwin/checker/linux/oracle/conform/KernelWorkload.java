@@ -22,14 +22,15 @@ import java.util.stream.Stream;
  * it. Workloads come from {@code workloads.txt} and from {@link LitmusWorkloads}.
  *
  * <p>The model cannot afford the 512 pages of a THP. So a folio that is larger than a contpte block has two pages in
- * the model, each of which stands for half of the real ones; see {@link #scale()}.
+ * the model, and each of the two stands for half of the real pages; see {@link #scale()}.
  *
  * @param start the setup and the first calls. Addresses and lengths count pages of the model
  * @param calls the calls to try in each state after the start
  * @param depth the most calls after the start
  * @param everyPolicy whether the model may make any choice of policy, such as which pages reclaim takes. If not, it
  *     makes the usual choices, as in a litmus test
- * @param recorded whether CI runs the workload, and the transitions of the state diagrams that it shows are recorded
+ * @param recorded whether the search records which transitions of the state diagrams Linux takes. True for the
+ *     workloads that CI runs
  */
 public record KernelWorkload(
         String name, Program start, List<Call> calls, int depth, boolean everyPolicy, boolean recorded) {
@@ -64,7 +65,8 @@ public record KernelWorkload(
 
     /** The number of processes in the model: the parent, and at least one child. */
     int processes() {
-        return 1 + allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
+        int highestChild = allCalls().stream().mapToInt(call -> call.get(Arg.CHILD)).reduce(1, Math::max);
+        return 1 + highestChild;
     }
 
     /** The virtual pages of each process in the model. */
@@ -73,8 +75,8 @@ public record KernelWorkload(
     }
 
     /**
-     * The pages whose states are compared. A small workload compares all. A large one compares the first and the last
-     * page of each range that a call names.
+     * The pages whose states are compared. A small workload compares all pages. A large workload compares the first and
+     * the last page of each range that a call names.
      */
     List<Integer> comparedPages() {
         if (pages() <= FEW_PAGES) {
@@ -107,6 +109,7 @@ public record KernelWorkload(
 
     static int scale(Call setup) {
         int order = setup.get(Arg.ORDER);
+        // A folio above the contpte size has two pages in the model, so each stands for half of its 2^order pages.
         return order > CONT_ORDER ? 1 << (order - 1) : 1;
     }
 
@@ -128,16 +131,19 @@ public record KernelWorkload(
     Bounds bounds() {
         Profile.Device device = asynchronous() ? Profile.Device.ASYNC : Profile.Device.SYNC;
         Profile profile = new Profile(Profile.SaveAt.WRITEBACK, /* slotCache= */ false, device);
+        // A scaled-down folio has two pages, and so order 1.
         int order = scale() > 1 ? 1 : start.setup().get(Arg.ORDER);
         int mapped = start.calls().stream()
                 .filter(call -> call.type() == CallType.MMAP)
                 .mapToInt(Call::len)
                 .sum();
+        // Generous: a copy of every mapped page for each process, and two copies to spare.
         int slots = (processes() + 2) * Math.max(2, mapped);
         int frames = 2 * slots;
         int granules = 1;
+        boolean mapsFile = start.then(calls).uses(Arg.MAP);
         return new Bounds(processes(), pages(), frames, slots, granules, MTE_TAGS, CallPlans.DATA_VALUES, profile)
-                .withOffsets(start.then(calls).uses(Arg.MAP) ? Math.min(pages(), CallPlans.MOST_OFFSETS) : 0)
+                .withOffsets(mapsFile ? Math.min(pages(), CallPlans.MOST_OFFSETS) : 0)
                 .withOrder(order)
                 .withCont(order == CONT_ORDER ? 1 << CONT_ORDER : 0);
     }

@@ -42,12 +42,14 @@ public final class LitmusWorkloads {
     }
 
     /**
-     * Returns a workload for each case of a test, in reverse order. If the test uses {@code any} itself, only the cases
-     * in which that chooses no call or one call are taken, and the former come first.
+     * Returns a workload for each case of a test, in reverse order. A test may use {@code any} itself, and
+     * {@code testCase.choice()} then has the calls that {@code any} stands for in that case. Cases with more than one
+     * chosen call are left out. Cases without a chosen call come first in the result.
      */
     static List<KernelWorkload> of(String name, String text) {
         List<Program> starts = Litmus.parse(name, text).cases().stream()
                 .filter(testCase -> testCase.choice().calls().size() <= 1)
+                // Cases without a chosen call sort last. The loop below reverses the order.
                 .sorted(Comparator.comparing(
                         testCase -> testCase.choice().calls().isEmpty()))
                 .map(testCase -> undisturbed(testCase.program()))
@@ -75,7 +77,8 @@ public final class LitmusWorkloads {
         if (allHaveExited) {
             return workload(name, start, List.of());
         }
-        // Let the litmus parser list the calls. With the number of pages reset, it also leaves room for an mremap.
+        // To list the calls, append "any" to the program and parse it as a litmus test. The number of pages is reset
+        // first, so that the parser computes it anew, with room for the target of an mremap.
         Program unsized = new Program(start.setup().with(Arg.PAGES, 1), start.calls());
         List<Litmus.Case> choices = Litmus.parse(name, unsized + "\nany").cases();
         List<Call> calls = choices.stream()
@@ -91,9 +94,10 @@ public final class LitmusWorkloads {
     /** Makes a workload of real calls, whose addresses and lengths it scales down to pages of the model. */
     private static KernelWorkload workload(String name, Program start, List<Call> calls) {
         int scale = KernelWorkload.scale(start.setup());
-        int modelPages = (start.setup().get(Arg.PAGES) + scale - 1) / scale;
+        int modelPages = divideRoundingUp(start.setup().get(Arg.PAGES), scale);
         Call setup = start.setup().with(Arg.PAGES, Math.max(2, modelPages));
-        // A call without a length would change only one of the real pages that a page of the model stands for.
+        // In a scaled workload, drop the calls that take an address but no length. They would change only one of the
+        // many real pages that a page of the model stands for.
         List<Call> following = calls.stream()
                 .filter(call ->
                         scale == 1 || call.type().takes(Arg.LEN) || !call.type().takes(Arg.VA))
@@ -106,9 +110,13 @@ public final class LitmusWorkloads {
                 name, scaled, following, /* depth= */ 1, /* everyPolicy= */ false, /* recorded= */ false);
     }
 
+    private static int divideRoundingUp(int pages, int scale) {
+        return (pages + scale - 1) / scale;
+    }
+    
     private static Call scaledDown(Call call, int scale) {
         return call.with(Arg.VA, call.va() / scale)
                 .with(Arg.TO, call.get(Arg.TO) / scale)
-                .with(Arg.LEN, (call.len() + scale - 1) / scale);
+                .with(Arg.LEN, divideRoundingUp(call.len(), scale));
     }
 }

@@ -42,12 +42,13 @@ record Mismatch(
 
     /** A call after which Linux has no state to compare, since it has failed a check. */
     static Mismatch ofFailure(Program program, String title) {
-        return new Mismatch(program, "", AbstractPage.EMPTY, AbstractPage.EMPTY, null, title, Set.of());
+        return new Mismatch(program, /* address= */ "", AbstractPage.EMPTY, AbstractPage.EMPTY, /* model= */ null, title, /* limitsMet= */ Set.of());
     }
 
     /**
-     * Returns the mismatch between Linux's pages and the model's closest result: the one that differs in the fewest
-     * major words, and then in the fewest words of all. No result may be equal to Linux's pages.
+     * Returns the mismatch between Linux's pages and the model's closest result. Results are ranked by the number of
+     * differing words, first without the {@link #MINOR} flags and then with them. The caller ensures that no result
+     * equals Linux's pages.
      */
     static Mismatch closest(
             Program program,
@@ -57,13 +58,15 @@ record Mismatch(
             Set<List<AbstractPage>> results,
             Set<PlanLimit> limitsMet) {
         if (results.isEmpty()) {
-            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), null, "", limitsMet);
+            return new Mismatch(program, addresses.get(0), before.get(0), linux.get(0), /* model= */ null, /* failure= */ "", limitsMet);
         }
         Comparator<List<AbstractPage>> byMajorWords =
                 Comparator.comparingInt(result -> distance(withoutMinorFlags(linux), withoutMinorFlags(result)));
         List<AbstractPage> closest =
                 Collections.min(results, byMajorWords.thenComparingInt(result -> distance(linux, result)));
-        Set<Flag> ignoredFlags = withoutMinorFlags(linux).equals(withoutMinorFlags(closest)) ? Set.of() : MINOR;
+        boolean onlyMinorFlagsDiffer = withoutMinorFlags(linux).equals(withoutMinorFlags(closest));
+        Set<Flag> ignoredFlags = onlyMinorFlagsDiffer ? Set.of() : MINOR;
+        // Find the first page that differs.
         int page = 0;
         while (linux.get(page).without(ignoredFlags).equals(closest.get(page).without(ignoredFlags))) {
             page++;
@@ -74,11 +77,10 @@ record Mismatch(
                 before.get(page),
                 linux.get(page).without(ignoredFlags),
                 closest.get(page).without(ignoredFlags),
-                "",
-                limitsMet);
-    }
-
-    private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
+                /* failure= */ "", limitsMet);
+                }
+                
+                private static List<AbstractPage> withoutMinorFlags(List<AbstractPage> pages) {
         return pages.stream().map(page -> page.without(MINOR)).toList();
     }
 
@@ -105,7 +107,7 @@ record Mismatch(
 
     /**
      * What all mismatches of one kind share: the call, the PTE and folio before it, and the words that Linux has (+)
-     * and lacks (-) beside the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
+     * and lacks (-) compared with the model. An example is {@code load on swap-entry no-folio: +writable -read-only}.
      */
     String title() {
         if (!failure.isEmpty()) {

@@ -28,10 +28,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * The Linux side of a {@link Conformance} search: a stock kernel under QEMU, which makes calls and shows the state of
  * its pages. Our QEMU plugin reads that state from the kernel's memory, which it can do only while no kernel thread is
- * at work on the pages. The programs have the setting {@link Arg#SETTLED}, like those of a litmus test.
+ * at work on the pages. As in a litmus test, the programs have the setting {@link Arg#SETTLED}, which lets the kernel
+ * finish deferred work before pages are observed.
  *
  * <p>A workload may be <i>scaled</i>: each page of the model then stands for {@link KernelWorkload#scale} real pages,
- * so that a small folio of the model can stand for a large one of Linux.
+ * so that a small folio of the model can stand for a large folio of Linux.
  */
 public final class ObservedKernel implements PageSource, AutoCloseable {
     /** Sleeps so that the kernel's threads can finish their work, such as I/O. */
@@ -60,8 +61,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      * @throws GuestException if QEMU fails
      */
     public static ObservedKernel boot(VmConfig vm) {
-        try (Runner plain = new Runner(vm)) {
-            return new ObservedKernel(new Runner(vm.withLayout(StockLayout.read(plain))));
+        try (Runner withoutLayout = new Runner(vm)) {
+            return new ObservedKernel(new Runner(vm.withLayout(StockLayout.read(withoutLayout))));
         }
     }
 
@@ -71,7 +72,8 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
      */
     @Override
     public List<AbstractPage> after(KernelWorkload workload, List<Call> calls) {
-        // Many calls are tried after the same earlier ones. The runner keeps the state after those as a snapshot.
+        // The search tries many last calls after the same earlier calls. The runner keeps a snapshot of the state
+        // before the last call.
         Program withoutLastCall = realProgram(workload, calls.subList(0, calls.size() - 1));
         requirePassed(runner.pauseAfter(/* earlier= */ null, withoutLastCall), calls);
         Program program = realProgram(workload, calls);
@@ -108,13 +110,13 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
             }
             List<PageState> samples = PageState.of(observing, trace, call);
             // Each call has observed the pages at both ends of its range.
-            for (PageState end : List.of(samples.get(0), samples.get(samples.size() - 1))) {
+            for (PageState endPage : List.of(samples.get(0), samples.get(samples.size() - 1))) {
                 AbstractPage page =
-                        GuestPages.withDirtyBits(GuestPages.of(state, end, descriptors[end.page()]), end, descriptors);
+                        GuestPages.withDirtyBits(GuestPages.of(state, endPage, descriptors[endPage.page()]), endPage, descriptors);
                 // The name of the process and the model's number of the page, such as "A0".
-                String address = Arg.MM.text(end.mm()) + end.page() / workload.scale();
+                String address = Arg.MM.text(endPage.mm()) + endPage.page() / workload.scale();
                 // A scaled-down folio has no contpte blocks in the model.
-                pages.put(address, page.with(Flag.CONT, workload.scale() == 1 && end.has("cont")));
+                pages.put(address, page.with(Flag.CONT, workload.scale() == 1 && endPage.has("cont")));
             }
         }
         return workload.addresses().stream()
@@ -136,7 +138,7 @@ public final class ObservedKernel implements PageSource, AutoCloseable {
 
     /**
      * Returns the {@code observe} calls for all compared pages that are mapped. The plugin reads the pages at both ends
-     * of a call's range, so each call covers two of them.
+     * of a call's range, so each call covers two compared pages.
      */
     private static List<Call> observeCalls(KernelWorkload workload, Memory memory) {
         List<Call> observations = new ArrayList<>();

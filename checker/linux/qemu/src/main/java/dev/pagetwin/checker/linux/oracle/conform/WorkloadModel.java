@@ -60,11 +60,11 @@ final class WorkloadModel {
      * The ways in which a call may end.
      *
      * @param arrows each end state, with the arrows that are sure for it
-     * @param lacking the features that the model lacks, and that other paths would have needed
+     * @param lacking the missing features of the model at which some paths had to stop
      * @param limits the known differences from Linux that any path has run into
      */
     record Ends(Map<State, Set<Sighting>> arrows, Set<String> lacking, Set<PlanLimit> limits) {
-        /** The arrows that the call has taken, whichever of these states it has ended in. */
+        /** The arrows that are sure for every one of these end states. */
         Set<Sighting> surelyTaken(Set<State> states) {
             return states.stream()
                     .map(state -> arrows.getOrDefault(state, Set.of()))
@@ -84,7 +84,10 @@ final class WorkloadModel {
     /** Turns each call into its plan. */
     private final CallPlans plans;
 
-    /** Decides which branches of a plan are followed: those of every policy, or only what Linux usually does. */
+    /**
+     * Decides which branches of a plan are followed: all that any policy allows, or only the branches that Linux
+     * usually takes.
+     */
     private final Choosing choices;
 
     /** The reference implementation's model kernel. It is restored from a state's snapshot before each use. */
@@ -101,6 +104,7 @@ final class WorkloadModel {
         this.workload = workload;
         this.comparedPages = workload.comparedPages();
         this.plans = workload.plans();
+        // Even with every policy, only the operations that the kernel's release has are used.
         this.choices = workload.everyPolicy() ? Choosing.everyPolicy(usual::takes) : usual;
         this.kernel = Designs.reference().boot(bounds);
         this.reference = new Implementation(kernel, bounds);
@@ -122,15 +126,15 @@ final class WorkloadModel {
         Map<Point, Set<Sighting>> reached = new HashMap<>();
         Plan plan = plans.of(call);
         for (State state : states) {
-            follow(new Point(state, plan), Set.of(), reached, ends);
+            follow(new Point(state, plan), /* arrows= */ Set.of(), reached, ends);
         }
         return ends;
     }
 
     /**
      * Follows every path from a point to the end of the call, depth first, and adds the results to {@code ends}.
-     * {@code arrows} are those of the path so far, and {@code reached} has the sure arrows of each point that was
-     * visited.
+     * {@code arrows} are the arrows that this path has taken so far. {@code reached} maps each visited point to its
+     * sure arrows.
      */
     private void follow(Point point, Set<Sighting> arrows, Map<Point, Set<Sighting>> reached, Ends ends) {
         Set<Sighting> sure = arrows;
@@ -147,7 +151,7 @@ final class WorkloadModel {
         State state = point.state();
         for (PlanMove move : point.rest().next(state.machine(), choices)) {
             addLimits(move, ends);
-            // A move without an operation is the end of this path.
+            // A move either applies an operation, or ends this path. In the second case it has no operation.
             Op op = move.op();
             if (op instanceof Shmem.Add && workload.start().setup().has(Arg.ORDER)) {
                 ends.lacking().add("large shmem folios");
@@ -180,9 +184,10 @@ final class WorkloadModel {
     private State step(State state, Op op) {
         Machine after = op.step(state.machine()).machine();
         if (!restoreImplementation(state)) {
-            return new State(after, null);
+            return new State(after, /* implementation= */ null);
         }
         reference.run(op);
+        // adopted() takes over into the specification's state what it leaves to the implementation.
         return new State(reference.adopted(after), kernel.snapshot());
     }
 
@@ -228,6 +233,7 @@ final class WorkloadModel {
         for (MmId mm : machine.bounds().mmIds()) {
             for (int page : comparedPages) {
                 Va va = Va.of(page);
+                // Null if the page is not mapped.
                 Pte.Present pte = machine.alive(mm) ? machine.mm(mm).present(va) : null;
                 pages.add(AbstractPage.of(machine, mm, va)
                         .with(Flag.CONT, hasImplementation && reference.isFolded(mm, va))
