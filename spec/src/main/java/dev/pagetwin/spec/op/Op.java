@@ -165,7 +165,7 @@ public sealed interface Op
      */
     Outcome step(Machine m);
 
-    /** The guards, then the step. */
+    /** Takes the step if its guard allows it. Otherwise returns the rejection and the unchanged state. */
     default Outcome apply(Machine m) {
         Rejection rejection = guard(m);
         return rejection == null ? step(m) : new Outcome(new Result.Rejected(rejection), m);
@@ -184,7 +184,7 @@ public sealed interface Op
         /** Every allocation fails. */
         public static final Alloc FAILS = failsFrom(1);
 
-        /** The highest {@code nth} in files. */
+        /** The highest {@code nth} that a counterexample file may contain. */
         public static final int MAX_NTH = 999;
 
         /** Only the nth allocation fails. */
@@ -202,7 +202,7 @@ public sealed interface Op
             return nth > 0;
         }
 
-        /** Whether one fails in a step that makes so many allocations. */
+        /** Whether an allocation fails in a step that makes this number of allocations. */
         public boolean failsAmong(int allocations) {
             return injects() && nth <= allocations;
         }

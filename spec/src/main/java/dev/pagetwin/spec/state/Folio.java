@@ -45,10 +45,11 @@ public record Folio(
 
     /** A new folio of this order. */
     public static Folio of(int order) {
-        return order == 0
-                ? NEW
-                : new Folio(
-                        order, FolioLock.NONE, /* to= */ null, /* dirty= */ false, /* writeback= */ false, /* slot= */ null);
+        if (order == 0) {
+            return NEW;
+        }
+        return new Folio(
+                order, FolioLock.NONE, /* to= */ null, /* dirty= */ false, /* writeback= */ false, /* slot= */ null);
     }
 
     /** How many pages. */

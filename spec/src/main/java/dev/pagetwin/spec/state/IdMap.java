@@ -20,7 +20,7 @@ public final class IdMap<K extends Id, V> {
     private final List<K> universe;
     private final @Nullable V[] values;
 
-    /** The number of values. Most maps of pins and PMD mappings are empty, and are then not scanned. */
+    /** The number of values. The loops below test it to skip an empty map, which is a common case. */
     private final int size;
 
     private IdMap(List<K> universe, @Nullable V[] values, int size) {
@@ -29,7 +29,7 @@ public final class IdMap<K extends Id, V> {
         this.size = size;
     }
 
-    /** A map over these ids with the value that is given for each, or nothing where that is null. */
+    /** Returns a map that holds {@code value.apply(id)} for each id. An id for which that is null stays absent. */
     public static <K extends Id, V> IdMap<K, V> of(List<K> universe, Function<? super K, ? extends @Nullable V> value) {
         @Nullable V[] values = array(universe.size());
         int size = 0;
@@ -40,7 +40,7 @@ public final class IdMap<K extends Id, V> {
         return new IdMap<>(universe, values, size);
     }
 
-    @SuppressWarnings("unchecked") // an array of a type variable cannot be made; this one never leaves the map
+    @SuppressWarnings("unchecked") // Java cannot create a V[]. The Object[] is never exposed as a V[].
     private static <V> @Nullable V[] array(int length) {
         return (@Nullable V[]) new @Nullable Object[length];
     }
@@ -78,7 +78,7 @@ public final class IdMap<K extends Id, V> {
         return value;
     }
 
-    /** The values by the index of their ids, for a scan without a call for each. The caller must not change them. */
+    /** The backing array, indexed by {@link Id#index}, for fast scans. The caller must not change it. */
     @Nullable
     Object[] byIndex() {
         return values;
@@ -99,11 +99,13 @@ public final class IdMap<K extends Id, V> {
     }
 
     private IdMap<K, V> replaced(int index, @Nullable V value) {
-        // Without the optimising compiler, clone() is a call into the JVM.
+        // Short runs use only the C1 compiler, under which clone() is a slow call into the JVM.
         @Nullable V[] copy = array(values.length);
         System.arraycopy(values, 0, copy, 0, values.length);
         copy[index] = value;
-        return new IdMap<>(universe, copy, size + (value == null ? 0 : 1) - (values[index] == null ? 0 : 1));
+        int added = value == null ? 0 : 1;
+        int removed = values[index] == null ? 0 : 1;
+        return new IdMap<>(universe, copy, size + added - removed);
     }
 
     /** The ids that have a value, in order. */
@@ -132,7 +134,7 @@ public final class IdMap<K extends Id, V> {
         return total;
     }
 
-    /** How many values are of this final class, and match the predicate. */
+    /** How many values are of exactly this class, and match the predicate. */
     public <T> int count(Class<T> kind, Predicate<T> test) {
         int total = 0;
         for (V value : values) {

@@ -9,10 +9,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * One address space, as an immutable value.
  *
  * @param vmas the VMA attributes of each mapped page
- * @param ptes the PTEs that are not none
+ * @param ptes the PTEs that are not empty
  * @param ghost the <em>expected content</em>: the data and tags that the process last stored, and so must read back. A
- *     kernel has no such state; the invariants compare memory with it. It covers each page that is in a private VMA or
- *     still to be zapped. For shmem see {@link SharedFile}
+ *     kernel has no such state; the invariants compare memory with it. It covers each page in a private VMA, and each
+ *     private page whose PTE a munmap in progress has yet to clear. For shmem see {@link SharedFile}
  * @param call the system call or fault in progress, or null
  * @param pins the pinned pages, by their address when they were pinned
  * @param leaves the PMD mappings, by first page. Each of their pages also has an entry in {@code ptes}
@@ -42,7 +42,7 @@ public record Mm(
 
     /** An address space with nothing mapped. */
     public static Mm empty(List<Va> vas) {
-        return new Mm(IdMap.empty(vas), IdMap.empty(vas), IdMap.empty(vas), null);
+        return new Mm(IdMap.empty(vas), IdMap.empty(vas), IdMap.empty(vas), /* call= */ null);
     }
 
     public Mm withVmas(IdMap<Va, Vma> value) {
@@ -81,6 +81,7 @@ public record Mm(
 
     /** The first page of the PMD mapping that covers this address, or null. */
     public @Nullable Va leafOf(Va va) {
+        // Search downwards for the nearest PMD mapping. Only that mapping can cover the address.
         for (int i = va.index(); i >= 0 && !leaves.isEmpty(); i--) {
             Leaf leaf = leaves.get(Va.of(i));
             if (leaf != null) {
@@ -116,7 +117,7 @@ public record Mm(
         return call instanceof Call.Zapping z && z.reason() == ZapReason.EXIT;
     }
 
-    /** How many references on the page its call holds. */
+    /** How many references the call in progress holds on the page. */
     public int holds(Pfn page) {
         return call == null ? 0 : call.references(page);
     }
@@ -130,10 +131,11 @@ public record Mm(
         return pte instanceof Pte.Migration e ? e.page() : null;
     }
 
-    /** How many PTEs map one of the 2^order aligned pages around this one. */
+    /** How many PTEs map a page of the aligned group of 2^order frames that contains this page. */
     public int mappings(Pfn page, int order) {
         int count = 0;
         for (Object pte : ptes.byIndex()) {
+            // Two frames are in the same group if their numbers differ only in the low bits.
             if (pte instanceof Pte.Present entry && (entry.page().index() >> order) == (page.index() >> order)) {
                 count++;
             }
@@ -170,7 +172,7 @@ public record Mm(
     /**
      * The PTE, which is known to be present.
      *
-     * @throws IllegalStateException if the PTE is none, a swap or migration entry, or maps the zero page
+     * @throws IllegalStateException if the PTE is empty, is a swap or migration entry, or maps the zero page
      */
     public Pte.Present presentAt(Va va) {
         if (ptes.get(va) instanceof Pte.Present p) {

@@ -3,10 +3,10 @@ package dev.pagetwin.spec.state;
 import dev.pagetwin.spec.id.Prot;
 import org.apiguardian.api.API;
 
-/** A page table entry that is not none. */
+/** A page table entry that is not empty. An empty entry ({@code pte_none}) has no object. */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public sealed interface Pte
-        // Searches and reports follow this order, which would otherwise depend on how javac was run.
+        // Searches and reports follow the order of this list. Without the list, javac would choose the order.
         permits Pte.Present, Pte.Zero, Pte.Migration, Pte.Swap {
     /** A present PTE, for a normal page or the zero page. */
     interface Mapped {
@@ -25,8 +25,8 @@ public sealed interface Pte
      * @param tagged whether the PTE has the tagged memory attribute
      * @param dirty the dirty bit
      * @param age the access flag
-     * @param waits whether it is {@code PROT_NONE} in an accessible VMA because the page lacks tag storage (fault on
-     *     access)
+     * @param waits whether the PTE waits for tag storage. It is then {@code PROT_NONE} although its VMA is accessible,
+     *     so that the next access faults and reserves the storage
      */
     record Present(Pfn page, Prot prot, boolean tagged, boolean dirty, AccessFlag age, boolean waits)
             implements Pte, Mapped {
@@ -56,7 +56,7 @@ public sealed interface Pte
             return new Present(page, prot, tagged, dirty, value, waits);
         }
 
-        /** This PTE with dirty and young bits normalised, for comparison within a folio. */
+        /** This PTE made clean and young, so that PTEs can be compared without regard to those two bits. */
         public Present unmarked() {
             return new Present(page, prot, tagged, /* dirty= */ false, AccessFlag.YOUNG, waits);
         }

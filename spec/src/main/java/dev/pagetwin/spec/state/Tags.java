@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.apiguardian.api.API;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The memory tags of one page: 1 to 4096 granules of 4 bits, granule 0 first. */
+/** The memory tags of one page: a 4-bit tag for each of its 1 to 4096 granules (16 bytes each on arm64). */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
 public final class Tags {
     /** The granules of a 64K page. */
@@ -12,7 +12,7 @@ public final class Tags {
 
     private static final String DIGITS = "0123456789abcdef";
 
-    /** The results of {@link #zero}, which every free page and slot shares. */
+    /** A cache for {@link #zero}, indexed by the number of granules. */
     private static final @Nullable Tags[] ZEROS = new Tags[MAX_GRANULES + 1];
 
     private final byte[] granules;

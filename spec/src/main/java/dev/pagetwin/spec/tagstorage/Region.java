@@ -12,7 +12,7 @@ import org.apiguardian.api.API;
  * @param memPages how many data pages
  * @param tagStart the first page of tag storage
  * @param tagPages how many pages of tag storage
- * @param blockPages tag pages per block; the layout of tags within a block is opaque
+ * @param blockPages tag pages per block; hardware may arrange the tags within a block in any way
  * @param ratio how many data pages have their tags in one page
  */
 @API(status = API.Status.EXPERIMENTAL, since = "2.1")
@@ -25,6 +25,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
      *     storage is too small, is not whole blocks or overlaps the data
      */
     public Region {
+        // InvalidRegion takes what was found, and then what was expected.
         if (memStart < 0 || tagStart < 0) {
             throw new InvalidRegion("starts at pages " + memStart + " and " + tagStart, "none below 0");
         }
@@ -69,7 +70,8 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
             for (Region other : regions) {
                 boolean dataIsApart = region.memStart + region.memPages <= other.memStart
                         || other.memStart + other.memPages <= region.memStart;
-                boolean apart = region == other || (dataIsApart && outside(region, other.tagStart, other.tagPages));
+                // The other region's tag storage must avoid this region. The reverse is checked when the roles swap.
+                boolean apart = region == other || (dataIsApart && isOutside(region, other.tagStart, other.tagPages));
                 if (!apart) {
                     throw new InvalidRegion("overlaps the one from page " + other.memStart + " on", "none that does");
                 }
@@ -82,7 +84,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     }
 
     /** Whether these pages are neither data nor tag storage of the region. */
-    private static boolean outside(Region region, int first, int pages) {
+    private static boolean isOutside(Region region, int first, int pages) {
         int end = first + pages;
         return (end <= region.memStart || first >= region.memStart + region.memPages)
                 && (end <= region.tagStart || first >= region.tagStart + region.tagPages);
@@ -111,7 +113,7 @@ public record Region(int memStart, int memPages, int tagStart, int tagPages, int
     }
 
     /**
-     * The first page of the block in which a page of tag storage lies: the blocks follow each other from the first.
+     * The first page of the block that contains this page of tag storage. Blocks are counted from {@code tagStart}.
      *
      * @throws IllegalArgumentException if the page is not tag storage of this region
      */

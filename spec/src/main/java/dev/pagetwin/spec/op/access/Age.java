@@ -18,7 +18,12 @@ import dev.pagetwin.spec.state.Pfn;
 import dev.pagetwin.spec.state.Va;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** The steps that set and clear the access flag, by the rules of {@link AccessFlags}. */
+/**
+ * The steps that set and clear the access flag, by the rules of {@link AccessFlags}.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
+ */
 public final class Age {
     private Age() {}
 
@@ -48,13 +53,14 @@ public final class Age {
             if (rejection != null) {
                 return rejection;
             }
+            // Every PTE of the folio must be unlocked and outside mlocked VMAs. The first rejection is kept.
             for (Va other :
                     AccessFlags.ptesOfFolio(m, mm, m.mm(mm).presentAt(va).page())) {
                 if (rejection == null) {
                     rejection = Guards.canUnmapPte(m, mm, other);
                 }
                 if (rejection == null) {
-                    rejection = Guards.notMlocked(m, mm, other, 1);
+                    rejection = Guards.notMlocked(m, mm, other, /* len= */ 1);
                 }
             }
             return rejection;
@@ -83,7 +89,7 @@ public final class Age {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, 1);
+                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;
@@ -91,6 +97,7 @@ public final class Age {
             if (m.mm(mm).pmdMapped(va)) {
                 return PMD_MAPPED;
             }
+            // The list is empty unless a whole large folio is mapped from va on.
             if (PteBatch.wholeFolio(m, mm, va, /* write= */ false).isEmpty()) {
                 return NOT_LARGE;
             }
@@ -100,6 +107,7 @@ public final class Age {
         @Override
         public Outcome step(Machine m) {
             Pfn page = m.mm(mm).presentAt(va).page();
+            // The racing store writes the data that the page already has, so it only sets the PTE's flags.
             Machine out = races ? new Store(mm, va, m.page(page).data()).step(m).machine() : m;
             boolean isMappedOnlyHere = Folios.mappings(m, page) == m.folio(page).pages();
             return Outcome.ok(isMappedOnlyHere ? AccessFlags.markFolioOld(out, mm, page) : out);

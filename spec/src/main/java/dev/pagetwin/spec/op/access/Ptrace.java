@@ -24,6 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps by which ptrace reads and writes another process's tags ({@code access_remote_tags}). It checks the VMA,
  * not the PTE's permissions, so it can read through {@code PROT_NONE}. Absent pages are faulted in by separate steps. A
  * write also updates the page's {@code ghost}, the content that the process must read from then on.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class Ptrace {
     private Ptrace() {}
@@ -46,6 +49,7 @@ public final class Ptrace {
                 return rejection;
             }
             Pte.Present entry = m.mm(mm).present(va);
+            // A null entry is the zero page here, which needs no tag storage.
             return entry == null || m.hasStorage(entry.page()) ? null : NO_STORAGE;
         }
 
@@ -107,10 +111,12 @@ public final class Ptrace {
         public Outcome step(Machine m) {
             Pfn page = m.call(mm, Poking.class).page();
             Machine out = m.withFolio(page, m.folio(page).withDirty(true)).withCall(mm, null);
+            // Drop the tracer's reference, which may free the page.
             return Outcome.ok(Release.put(out, page));
         }
     }
 
+    /** Requires that no other call is in progress, and that the address maps a page or the zero page. */
     private static @Nullable Rejection canReachPage(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginFault(m, mm, va);
         if (rejection != null) {

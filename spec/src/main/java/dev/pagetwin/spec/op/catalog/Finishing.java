@@ -30,13 +30,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Defines the steps by which the kernel finishes what has been started. The progress check requires that these steps
  * alone lead from every state to an idle one, in which no call, reclaim, migration or swapoff is in progress.
  *
- * <p>New system calls, signals and injected failures are not such steps. They could end an endless retry, and so would
- * hide it.
+ * <p>New system calls, signals and injected failures do not count as finishing steps. They could end an endless retry,
+ * and so would hide it.
  */
 public final class Finishing {
     /**
-     * Steps that finish nothing themselves, but that swapoff needs to empty its device, or a reservation to empty its
-     * block of tag storage.
+     * Steps that finish nothing themselves, but are needed by other work. Swapoff needs the first three to empty its
+     * device. A reservation of tag storage needs migration to move the data out of a block.
      */
     private static final Set<Class<? extends Op>> EMPTYING = Set.of(
             Readahead.class,
@@ -48,7 +48,7 @@ public final class Finishing {
 
     private Finishing() {}
 
-    /** All such steps within the bounds, whether or not a preset enables them. */
+    /** All finishing steps within the bounds, whether or not a preset enables them. */
     public static List<Op> steps(Bounds bounds) {
         List<Op> steps = new ArrayList<>();
         for (OpKind kind : Ops.KINDS) {
@@ -66,8 +66,8 @@ public final class Finishing {
     }
 
     /**
-     * Whether the kernel takes such steps to end some work, or to continue a call. A step continues a call if it is
-     * rejected without one.
+     * Whether steps of this kind are finishing steps. They must be kernel steps that end some work, continue a call in
+     * progress, or are in {@link #EMPTYING}. A kind continues a call if it can be rejected with {@code NO_SUCH_CALL}.
      */
     private static boolean continuesWork(OpKind kind) {
         if (kind.actor() != Actor.KERNEL) {
@@ -94,12 +94,15 @@ public final class Finishing {
             return m.deviceStateOf(read.slot()) == SwapDeviceState.IN_SWAPOFF;
         }
         if (step instanceof Migrate.Isolate isolate) {
+            // Migration counts only if it empties the block that the reservation in progress needs next.
             Call.Reserving reservation = m.claim();
             return reservation != null && Objects.equals(reservation.next(), m.blockAround(isolate.page()));
         }
         if (step instanceof Migrate.Unmap || step instanceof Migrate.Copy) {
-            return m.claim() != null;
+            boolean isReserving = m.claim() != null;
+            return isReserving;
         }
+        // A null page stands for a failed allocation.
         boolean givesUp = step instanceof Swapoff.Interrupt
                 || (step instanceof SwapIn.Read read && read.page() == null)
                 || (step instanceof ForkCopy copy && copy.page() == null);
@@ -109,7 +112,8 @@ public final class Finishing {
     /** Whether no frame is free for a tagged page. */
     public static boolean isOutOfMemory(Machine m) {
         for (Pfn page : m.bounds().pfns()) {
-            if (Guards.canAllocate(m, page, /* tagged= */ true) == null) {
+            Rejection obstacle = Guards.canAllocate(m, page, /* tagged= */ true);
+            if (obstacle == null) {
                 return false;
             }
         }
@@ -138,6 +142,6 @@ public final class Finishing {
 
     /** Whether the kernel is at work on the folio. A soft-offlined page stays locked by design. */
     public static boolean isBusy(Folio folio) {
-        return folio.writeback() || folio.locked() && folio.lock() != FolioLock.OFFLINE;
+        return folio.writeback() || (folio.locked() && folio.lock() != FolioLock.OFFLINE);
     }
 }

@@ -21,7 +21,7 @@ import java.util.regex.Pattern;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Describes one type of operation, so that the checker can print, parse and enumerate its steps. All is read by
+ * Describes one type of operation, so that the checker can print, parse and enumerate its steps. Everything is read by
  * reflection from the operation's record. For example, {@code record AddToSwap(Pfn page, SlotId slot)} in class
  * {@code Reclaim} has the name {@code reclaim.add-to-swap} and the arguments {@code page} and {@code slot}.
  */
@@ -112,7 +112,7 @@ public final class OpKind {
         return args;
     }
 
-    /** The possible rejections, in enum order. */
+    /** The reasons for which the operation's guard can reject a step, in enum order. */
     public Set<Rejection> rejections() {
         return Bulk.class.isAssignableFrom(type) ? Set.of(Rejection.OUT_OF_RANGE) : RejectionTable.of(name);
     }
@@ -153,7 +153,7 @@ public final class OpKind {
                 .reduce(1, (a, b) -> Math.min(Integer.MAX_VALUE, a * b));
     }
 
-    /** The operations whose arguments all match the predicate. */
+    /** Every operation of this kind within the bounds whose arguments all match the predicate. */
     public List<Op> all(Bounds bounds, BiPredicate<Arg, @Nullable Object> test) {
         // Builds the Cartesian product of the arguments' values, one argument at a time.
         List<List<@Nullable Object>> combinations = List.of(List.of());

@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Steps that do a whole call on many pages at once. The implementation has optimised entry points for them, and these
- * records say what those must do. Each stands for a sequence of ordinary operations with nothing in between, and so
- * adds no behaviour. Presets and exhaustive searches do not use them, and they are not among {@code Ops.KINDS}.
+ * records specify them. Each record stands for a sequence of ordinary operations with nothing in between, and so adds
+ * no behaviour. Presets and exhaustive searches do not use them, and they are not among {@code Ops.KINDS}.
  *
  * <p>Unless a record says otherwise, the first operation that fails or is rejected ends the sequence, and gives its
  * result. The earlier ones keep their effect.
@@ -106,8 +106,8 @@ public sealed interface Bulk extends Op {
         }
 
         /**
-         * Returns the tags for one page of the range. They are those of {@link TagHeap}, each increased by the page's
-         * number in the range and wrapped after the highest tag, so that neighbouring pages differ.
+         * Returns the tags for one page of the range. They start as the tags that {@link TagHeap} would write. The
+         * page's number in the range is added to each, modulo {@code tag + 1}, so that neighbouring pages differ.
          */
         public byte[] tagsOf(int page, int granules) {
             byte[] tags = HeapTags.of(granules, objects, tag);

@@ -83,11 +83,14 @@ class BulkSteps {
         }
         if (call instanceof Call.Protecting) {
             Op change = new Mprotect.ChangePte(mm);
-            return change.guard(machine()) == Rejection.TAGS_NOT_CLEARED ? new Mprotect.ClearTags(mm) : change;
+            boolean mustClearTagsFirst = change.guard(machine()) == Rejection.TAGS_NOT_CLEARED;
+            return mustClearTagsFirst ? new Mprotect.ClearTags(mm) : change;
         }
         if (call instanceof Call.Moving move) {
+            // While next() is null, mremap is still unmapping its destination.
             return move.next() == null ? new Mremap.Clear(mm) : new Mremap.MovePte(mm, Op.Alloc.OK);
         }
+        // The remaining calls are munmap and exit, which clear their PTEs one by one.
         return new Zap(mm);
     }
 
@@ -108,11 +111,15 @@ class BulkSteps {
      */
     Outcome setTags(Bulk.SetTags call) {
         MmId mm = call.mm();
-        for (int i = 0; i < call.len() && take(new Stg(mm, call.va().plus(i), /* granule= */ 0, /* tag= */ 0)); i++) {
-            Machine m = machine();
+        for (int i = 0; i < call.len(); i++) {
             Va va = call.va().plus(i);
+            if (!take(new Stg(mm, va, /* granule= */ 0, /* tag= */ 0))) {
+                break;
+            }
+            Machine m = machine();
             Pfn page = m.mm(mm).presentAt(va).page();
             Tags tags = Tags.of(call.tagsOf(i, m.bounds().granules()));
+            // The ghost is the content that the process must read from now on.
             last = Outcome.ok(
                     m.withPage(page, m.page(page).withTags(tags)).withGhost(mm, va, ghost -> ghost.withTags(tags)));
         }

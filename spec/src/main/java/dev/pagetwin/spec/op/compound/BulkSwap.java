@@ -24,8 +24,11 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Runs the operations of the {@link Bulk} calls that swap. Free slots and frames are taken in ascending order from the
- * one that the call names. One that is freed behind that position is not used again.
+ * Runs the operations of the {@link Bulk} calls that swap. {@code take(op)} applies one operation, and returns whether
+ * it has succeeded.
+ *
+ * <p>Each call names a first slot or frame. From there, free slots or frames are taken in ascending order. The search
+ * never goes back, so a lower slot or frame that is freed meanwhile is not used again.
  */
 final class BulkSwap extends BulkSteps {
     /** The index of the next slot or frame to try. */
@@ -62,7 +65,7 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
-    /** Returns whether reclaim may drop the page. */
+    /** Unmaps the page and writes it if it is dirty. Returns whether reclaim may now drop the page. */
     private boolean unmapAndWrite(MmId mm, Va va, Pfn page) {
         if (!take(new Reclaim.Unmap(mm, va, Op.Alloc.OK, Op.Alloc.OK))
                 || machine().mappings(page) > 0) {
@@ -74,7 +77,8 @@ final class BulkSwap extends BulkSteps {
         if (!take(new Reclaim.Writeback(page, Op.Alloc.OK)) || machine().free(page)) {
             return false;
         }
-        // A synchronous device has no writeback to end. An asynchronous one has unlocked the page, so lock it again.
+        // On a synchronous device EndWriteback is rejected, and the page is still locked and ready to drop. On an
+        // asynchronous device the write has unlocked the page, so it must be isolated again.
         return !take(new Reclaim.EndWriteback(page)) || take(new Reclaim.Isolate(page));
     }
 
@@ -125,6 +129,7 @@ final class BulkSwap extends BulkSteps {
         return outcome();
     }
 
+    /** Reads the slot's page into the swap cache, unless it is there already or no frame is free. */
     private void readIntoSwapCache(SlotId slot) {
         Pfn frame = machine().cachedAt(slot) == null ? nextFreeFrame() : null;
         if (frame != null) {
@@ -132,6 +137,7 @@ final class BulkSwap extends BulkSteps {
         }
     }
 
+    /** Frees the slot if only its swap cache page keeps it, and no swap entry refers to it. */
     private void freeSlotIfUnused(SlotId slot) {
         Pfn cached = machine().cachedAt(slot);
         if (cached != null && machine().users(slot) == 0) {

@@ -25,14 +25,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the second time.
  *
  * <ul>
- *   <li>For a load or store, the step's reads or writes of this PTE are counted. Those of other PTEs do not matter.
+ *   <li>For a load or store, the step's reads or writes of this one PTE are counted. The access happens just before the
+ *       read or write with the given {@code number}.
  *   <li>For a lockless reader with {@code beforeWrite}, the step's writes to the PTE's contpte block are counted, and
- *       the reader runs just before that one.
- *   <li>For a lockless reader without it, the reader's own reads are counted, and the whole step runs just before that
- *       one.
+ *       the whole reader runs just before the write with the given {@code number}.
+ *   <li>For a lockless reader without {@code beforeWrite}, the reader's own reads are counted, and the whole step runs
+ *       just before the read with the given {@code number}.
  * </ul>
  *
- * <p>If the count is never reached, the two run one after the other.
+ * <p>If the count is never reached, the step and the access run one after the other.
  *
  * @param va the PTE that hardware updates, or that the reader wants
  * @param beforeWrite whether writes are counted, or reads. An atomic exchange is a write
@@ -40,7 +41,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, int number) implements Race {
     /**
-     * Whether a thread can get at the PTE. PMD mappings are changed by core mm alone, and have no races in the model.
+     * Whether another thread can access the PTE in this state. The process must be running, and the PTE must not be
+     * locked. PMD mappings have no races in the model. A load or store races only if the CPU updates PTEs itself, while
+     * a lockless reader ({@code GUP}) can always race.
      */
     @Override
     public boolean isPossible(Machine m) {
@@ -64,7 +67,10 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
                 + number;
     }
 
-    /** The addresses of the aligned block of {@code CONT_PTES} pages around one, as far as they exist. */
+    /**
+     * The addresses of the aligned block of {@code CONT_PTES} pages that contains {@code va}, cut off at the last
+     * address.
+     */
     public static List<Va> blockAround(Bounds bounds, Va va) {
         int first = va.index() / bounds.contPtes() * bounds.contPtes();
         return bounds.vaIds().subList(first, Math.min(bounds.vas(), first + bounds.contPtes()));
@@ -72,10 +78,11 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
 
     /**
      * The outcomes that are allowed if hardware has updated the PTE: the access and then the step, or the step and then
-     * the access. An order is possible only if the PTE is present for the access. If neither is, the step runs alone.
+     * the access. An order is possible only if the PTE is present at the time of the access. If neither order is
+     * possible, the step runs alone.
      *
      * @param contiguous whether the PTE had {@code PTE_CONT} at that moment
-     * @param step takes the step alone, with a design's choices
+     * @param step takes the step without the race, and returns its outcome
      */
     public List<Outcome> outcomes(Machine before, boolean contiguous, Function<Machine, Outcome> step) {
         List<Outcome> outcomes = new ArrayList<>();
@@ -104,6 +111,7 @@ public record PteRace(RacingAccess access, MmId mm, Va va, boolean beforeWrite, 
         for (Va page : contiguous ? blockAround(m.bounds(), va) : List.of(va)) {
             Pte.Present pte = m.mm(mm).present(page);
             if (pte != null && m.head(pte.page()).equals(folio)) {
+                // The racing store writes the data that the page already has, so it only sets flags.
                 Op use = access == RacingAccess.STORE
                         ? new Store(mm, page, m.page(pte.page()).data())
                         : new Age.Touch(mm, page);

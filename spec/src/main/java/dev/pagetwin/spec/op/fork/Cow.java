@@ -105,9 +105,11 @@ public final class Cow {
             Machine out = m.withCall(mm, null);
             Pte.Present entry = m.mm(mm).present(call.va());
             if (entry == null || !entry.page().equals(call.from()) || entry.prot() != Prot.RO) {
+                // The PTE has changed during the copy. Drop the references on the copy and on the original.
                 return Outcome.failed(Errno.EAGAIN, Release.put(Release.put(out, call.to()), call.from()));
             }
             Vma vma = m.mm(mm).vmas().at(call.va());
+            // An unshare fault only wants a private copy, and maps it without write permission.
             Prot prot = call.unshare() ? vma.prot().min(Prot.RO) : Prot.RW;
             Pte.Present copy = new Pte.Present(call.to(), prot, vma.mte(), /* dirty= */ !call.unshare());
             out = Mapping.mapNewPage(out, mm, call.va(), copy);
@@ -150,12 +152,14 @@ public final class Cow {
         return Release.deleteFromSwapCache(m, page).withExclusive(page, true);
     }
 
-    /** Rejects the copy if the page provably has one owner and no transient reference. */
+    /**
+     * Preconditions of a copy: the page is shared or has a transient reference, and the frame {@code to} is available.
+     */
     static @Nullable Rejection copyGuard(Machine m, Pfn from, @Nullable Pfn to, boolean busy, Vma vma) {
         return !busy && hasSingleOwner(m, from) ? EXCLUSIVE : Guards.canAllocate(m, to, vma.mte());
     }
 
-    /** Copies the data, and the tags if valid, to a new page that the fault holds. */
+    /** Copies the data, and the tags if valid, to the new page {@code to}. Null stands for a failed allocation. */
     static Outcome copyPage(Machine m, MmId mm, Va va, @Nullable Pfn to, boolean unshare) {
         if (to == null) {
             return Outcome.failed(Errno.ENOMEM, m);

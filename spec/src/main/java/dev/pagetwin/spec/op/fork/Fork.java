@@ -39,7 +39,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "dup_mmap", by = PROGRAM, text = "{mm} forks {child}")
 public record Fork(MmId mm, MmId child) implements Op {
-    // This record is the step that begins the call. A Call.Forking then records the next PTE for CopyPte to copy.
+    // This record is the step that begins the call. A Call.Forking then records the next PTE for CopyPte to copy. In
+    // each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginCall(m, mm);
@@ -63,11 +64,11 @@ public record Fork(MmId mm, MmId child) implements Op {
                 childMm = childMm.withGhost(childMm.ghost().with(va, m.zeroContent()));
             }
         }
-        return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, 0));
+        return Outcome.ok(proceed(m.withMm(child, childMm), mm, child, /* from= */ 0));
     }
 
     /** The PTE of parent and child after fork: read-only and not exclusive. */
-    private static Pte shared(Pte pte) {
+    private static Pte sharedAfterFork(Pte pte) {
         if (pte instanceof Pte.Present p) {
             return p.withProt(p.prot().min(Prot.RO));
         }
@@ -123,9 +124,11 @@ public record Fork(MmId mm, MmId child) implements Op {
             if (!(m.mm(mm).call() instanceof Forking call)) {
                 return NO_SUCH_CALL;
             }
+            // A failure can be injected only for a swap entry, since no other PTE needs an allocation.
             if (dup.injects() && m.mm(mm).swap(call.next()) == null) {
                 return CANNOT_FAIL;
             }
+            // A pinned page must stay exclusive, so it cannot be shared. The operation ForkCopy copies it.
             Pte.Present entry = m.mm(mm).present(call.next());
             boolean isPmdMapped = m.mm(mm).pmdMapped(call.next());
             return !isPmdMapped && entry != null && Mapping.staysExclusive(m, entry.page()) ? PINNED : null;
@@ -139,6 +142,7 @@ public record Fork(MmId mm, MmId child) implements Op {
             }
             Va va = call.next();
             Pte pte = m.mm(mm).ptes().get(va);
+            // Reclaim has cleared the PTE since the call reached it.
             if (pte == null) {
                 return Outcome.ok(proceed(m, mm, call.child(), va.index() + 1));
             }
@@ -147,6 +151,7 @@ public record Fork(MmId mm, MmId child) implements Op {
                 return Outcome.ok(PmdMappings.split(m, mm, va));
             }
             Machine out = m;
+            // One address, or all addresses of a PMD mapping (a leaf).
             List<Va> pages = m.mm(mm).pagesAt(va);
             for (Va page : pages) {
                 out = copyExpectedContent(copyToChild(out, call.child(), page), mm, call.child(), page);
@@ -161,7 +166,7 @@ public record Fork(MmId mm, MmId child) implements Op {
         /** Gives parent and child the same shared PTE. */
         private Machine copyToChild(Machine m, MmId child, Va va) {
             Pte pte = m.mm(mm).ptes().at(va);
-            Pte copy = shared(pte);
+            Pte copy = sharedAfterFork(pte);
             Machine out = m.withPte(mm, va, copy).withPte(child, va, copy);
             return pte instanceof Pte.Present p
                     ? AccessFlags.markYoung(out, child, va).withExclusive(p.page(), false)

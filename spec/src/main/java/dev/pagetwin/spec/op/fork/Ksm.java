@@ -25,6 +25,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * KSM merges identical pages ({@code try_to_merge_one_page}) in every private VMA, as with {@code PR_SET_MEMORY_MERGE}.
  * A tagged page never compares equal ({@code memcmp_pages}). The stable and unstable trees are not modelled: the
  * candidates are arguments. Unmerging is ordinary COW.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class Ksm {
     private Ksm() {}
@@ -53,7 +56,8 @@ public final class Ksm {
             Pte.Present entry = m.mm(mm).presentAt(va);
             Pfn page = entry.page();
             Folio folio = m.folio(page);
-            if (busy || m.references(page) > m.mappings(page) + (folio.cached() ? 1 : 0)) {
+            int expectedReferences = m.mappings(page) + (folio.cached() ? 1 : 0);
+            if (busy || m.references(page) > expectedReferences) {
                 return Outcome.failed(Errno.EBUSY, m);
             }
             Pte.Present readOnly = entry.withProt(entry.prot().min(Prot.RO)).withDirty(false);
@@ -112,6 +116,7 @@ public final class Ksm {
             Folio own = m.folio(old.page());
             Vma vma = m.mm(mm).vmas().at(va);
             Pte.Present merged = new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
+            // The old PTE's dirty bit moves to its folio.
             Machine out = m.withFolio(old.page(), own.withDirty(own.dirty() || old.dirty()));
             return Outcome.ok(releaseOldPage(m, mm, va, Mapping.setPte(out, mm, va, merged)));
         }
@@ -150,7 +155,7 @@ public final class Ksm {
         }
     }
 
-    /** ksmd finds a present order-0 page at the address. */
+    /** Requires what ksmd looks for: a present, private page of order 0 at the address. */
     private static @Nullable Rejection canScan(Machine m, MmId mm, Va va) {
         Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
         if (rejection != null) {
@@ -163,7 +168,9 @@ public final class Ksm {
         return m.folio(entry.page()).large() ? LARGE : null;
     }
 
-    /** Releases the page that the PTE mapped before the merge. */
+    /**
+     * Drops the reference on the page that the PTE mapped in {@code m}. {@code remapped} is the state with the new PTE.
+     */
     private static Machine releaseOldPage(Machine m, MmId mm, Va va, Machine remapped) {
         return Release.putAfterUnmap(remapped, m.mm(mm).presentAt(va).page());
     }

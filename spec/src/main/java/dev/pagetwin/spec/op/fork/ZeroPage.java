@@ -97,6 +97,7 @@ public final class ZeroPage {
         @Override
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Mapping.canRemapPte(m, mm, va);
+            // canRemapPte rejects a missing entry. The test for null below is for the nullness checker.
             Pte.Migration entry = m.alive(mm) ? m.mm(mm).migration(va) : null;
             if (rejection != null || entry == null) {
                 return rejection;
@@ -112,8 +113,9 @@ public final class ZeroPage {
                 return FILE_BACKED;
             }
             Page page = m.page(entry.page());
-            rejection = Guards.notMlocked(m, mm, va, 1);
-            return rejection == null && (page.data() != 0 || page.tagged()) ? DIFFERENT : rejection;
+            rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
+            boolean differsFromZeroPage = page.data() != 0 || page.tagged();
+            return rejection == null && differsFromZeroPage ? DIFFERENT : rejection;
         }
 
         @Override

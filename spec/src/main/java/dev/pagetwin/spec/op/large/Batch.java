@@ -40,9 +40,9 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Steps that handle several PTEs of one large folio at once, under one page table lock ({@code folio_pte_batch}). A
- * batch acts like the single-PTE steps in sequence, so most records reuse the guard and the step of those. Except in
- * fork, one dirty PTE makes all resulting PTEs dirty. A batch of fewer than two PTEs is rejected as {@code NOT_LARGE}.
+ * Steps that handle several PTEs of one large folio at once ({@code folio_pte_batch}). A batch acts like a sequence of
+ * single-PTE steps, so most records call those. Except in fork, one dirty PTE makes the whole batch dirty. A
+ * {@code guard} returns null if its step can be taken, and {@code NOT_LARGE} for a batch of fewer than two PTEs.
  */
 public final class Batch {
     private Batch() {}
@@ -163,7 +163,7 @@ public final class Batch {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, 1);
+                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;
@@ -177,7 +177,7 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             Machine out = canBecomeLazyFree(m, page) ? markLazyFree(m, batch, page) : m;
             for (Va address : batch) {
-                out = out.withGhost(mm, address, Content::lazilyFreed);
+                out = out.withGhost(mm, address, Content::lazilyFreed); // from now on, zeroes are allowed too
             }
             return Outcome.ok(out);
         }
@@ -224,14 +224,14 @@ public final class Batch {
             Pfn page = m.mm(mm).presentAt(va).page();
             boolean dirty = m.folio(page).dirty() || PteBatch.anyDirty(m, mm, batch);
             if (busy || dirty || m.references(page) > Folios.mappings(m, page)) {
-                Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false);
+                Folio kept = m.folio(page).withDirty(dirty).withLazyFree(false); // the discard fails
                 boolean allDirty = batch.stream()
                         .allMatch(address -> m.mm(mm).presentAt(address).dirty());
                 Machine restored =
                         PteBatch.anyDirty(m, mm, batch) && !allDirty ? PteBatch.gatherYoungAndDirty(m, mm, batch) : m;
                 return Outcome.failed(Errno.EBUSY, restored.withFolio(m.head(page), kept));
             }
-            Machine out = PmdMappings.split(m, mm, va);
+            Machine out = PmdMappings.split(m, mm, va); // has no effect on a range of PTEs
             for (Va address : batch) {
                 Pfn unmapped = m.mm(mm).presentAt(address).page();
                 // An address has no VMA if a munmap in progress has yet to zap its PTE.

@@ -39,6 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean busy) implements Op {
     // This record is the step that begins the collapse, which a Call.Collapsing then records. Copy and Install
     // complete it, and Abort can end it at any point.
+    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Large.alignedPrivateRange(m, mm, va, order);
@@ -62,6 +63,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             return NOT_TAGGABLE;
         }
         List<Pfn> sources = sources(m, mm, va, order);
+        // At least one page of the range must be present.
         if (sources.isEmpty()) {
             return NOT_PRESENT;
         }
@@ -85,7 +87,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
                 .withCall(mm, new Collapsing(va, order, page, /* copied= */ false)));
     }
 
-    /** The present pages of the range. */
+    /** The pages to be copied: those that present PTEs of the range map. */
     private static List<Pfn> sources(Machine m, MmId mm, Va va, int order) {
         List<Pfn> sources = new ArrayList<>();
         for (int i = 0; i < 1 << order; i++) {
@@ -174,6 +176,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
                         out, mm, va, new Pte.Present(call.to().plus(i), vma.prot(), vma.mte(), /* dirty= */ true));
             }
             for (Pfn source : sources) {
+                // Several source pages may belong to one folio, which an earlier iteration may have freed.
                 if (!out.free(source)) {
                     out = Release.putAfterUnmap(out, source);
                 }
@@ -195,6 +198,7 @@ public record Collapse(MmId mm, Va va, int order, @Nullable Pfn page, boolean bu
             Collapsing call = m.call(mm, Collapsing.class);
             List<Pfn> sources = sources(m, mm, call.va(), call.order());
             Machine out = setLocks(m.withCall(mm, null), sources, FolioLock.NONE);
+            // Drop the only reference on the new folio, which frees it.
             return Outcome.ok(Release.put(out, call.to()));
         }
     }

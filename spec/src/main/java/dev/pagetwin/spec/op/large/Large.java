@@ -23,8 +23,11 @@ import dev.pagetwin.spec.state.Vma;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Operations specific to large folios. The others act on the folio of the given page, or on one of its PTEs. A folio is
- * freed whole with its last reference.
+ * Operations specific to large folios. All other operations accept large folios too, and act on the folio of the given
+ * page or on one of its PTEs. A folio is freed whole with its last reference.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class Large {
     private Large() {}
@@ -72,6 +75,7 @@ public final class Large {
         Machine out = m;
         for (int i = 0; i < m.folio(head).pages(); i++) {
             Pte.Present entry = new Pte.Present(head.plus(i), Prot.RW, mte, /* dirty= */ true);
+            // withStorageCheck makes a tagged PTE PROT_NONE if its page has no tag storage yet.
             out = dev.pagetwin.spec.op.access.Fault.zeroed(out, head.plus(i), mte)
                     .withPte(mm, va.plus(i), TagStorageUse.withStorageCheck(out, entry));
         }

@@ -27,8 +27,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The steps that swap in a large folio ({@code do_swap_page}), after {@code swap-in.lookup} has begun the fault. The
- * faulting page may be anywhere in the folio. The other pages, their slots and their addresses all lie at the same
- * distance from the faulting ones. {@code call.held()} is the faulting page, on which the fault holds a reference.
+ * faulting page may be anywhere in the folio. Pages, slots and addresses run in parallel: the page two frames after the
+ * faulting page has the slot two after the faulting slot, and the address two pages after the faulting address.
+ * {@code call.held()} is the faulting page, on which the fault holds a reference.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class LargeSwapIn {
     private LargeSwapIn() {}
@@ -68,7 +72,7 @@ public final class LargeSwapIn {
         private @Nullable Rejection canReadSlots(Machine m, SwappingIn call) {
             SlotId first = call.slot().plus(-indexInFolio(call));
             for (int i = 0; i < 1 << order; i++) {
-                // The model has no large shmem folios, so a slot of shmem must not enter the swap cache in one.
+                // The model has no large shmem folios, so a shmem slot must not become part of a large folio.
                 if (!bypass && m.file().users(first.plus(i)) > 0) {
                     return FILE_BACKED;
                 }
@@ -85,7 +89,7 @@ public final class LargeSwapIn {
             return call.slot().index() % (1 << order);
         }
 
-        /** The addresses that belong to the slots are an aligned range, too, and of one private VMA. */
+        /** Requires that the addresses of the slots form an aligned range too, within one private VMA. */
         private @Nullable Rejection alignedPrivateRange(Machine m, SwappingIn call) {
             Vma vma = m.mm(mm).vmas().at(call.va());
             if (vma.shared()) {
@@ -146,6 +150,7 @@ public final class LargeSwapIn {
             }
             Folio folio = m.folio(page);
             if (call.bypass()) {
+                // A folio that bypassed the swap cache is private to this fault. Free it, and release its slots.
                 Machine out = Release.put(m.withCall(mm, null), page);
                 for (Pfn subpage : m.pagesOf(page)) {
                     out = Release.swapFree(out, call.slot().plus(subpage.index() - page.index()));
@@ -160,6 +165,7 @@ public final class LargeSwapIn {
                 // The step for a single page maps the faulting page, or fails with EAGAIN if its entry has changed.
                 return new SwapIn.Map(mm).step(m);
             }
+            // Nobody uses the folio. Drop it from the swap cache, so that the retry can read a smaller one.
             return Outcome.failed(Errno.EAGAIN, Folios.removeFromSwapCacheAndPut(m.withCall(mm, null), page));
         }
 
@@ -187,7 +193,7 @@ public final class LargeSwapIn {
                 int distance = subpage.index() - call.held().index();
                 Va va = call.va().plus(distance);
                 Pte.Swap entry = m.mm(mm).swap(va);
-                boolean exclusive = call.bypass() || entry != null && entry.exclusive();
+                boolean exclusive = call.bypass() || (entry != null && entry.exclusive());
                 out = Mapping.restoreAndMap(out, mm, va, subpage, call.slot().plus(distance), exclusive);
             }
             return out;

@@ -29,6 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps for PMD-mapped THPs, which have the largest order in the bounds. zap, fork, mprotect and mremap handle such
  * a mapping in one step; per-page operations split it first. All its pages are exclusive or none is, since the kernel
  * marks only the head. The state stores the mapping as one PTE for each page, plus a {@link Leaf} at its first address.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class Pmd {
     private Pmd() {}
@@ -45,6 +48,7 @@ public final class Pmd {
         @Override
         public @Nullable Rejection guard(Machine m) {
             int order = m.bounds().order();
+            // With a largest order of 0, the model has no THPs.
             return order == 0 ? NOT_LARGE : new Large.Fault(mm, va, order, page).guard(m);
         }
 
@@ -52,6 +56,7 @@ public final class Pmd {
         public Outcome step(Machine m) {
             int order = m.bounds().order();
             Outcome out = new Large.Fault(mm, va, order, page).step(m);
+            // A null page is a failed allocation, and out is then ENOMEM.
             return page == null ? out : Outcome.ok(withPmdMapping(out.machine(), new Leaf(order)));
         }
 
@@ -81,6 +86,7 @@ public final class Pmd {
 
         @Override
         public Outcome step(Machine m) {
+            // A pinned page must stay exclusive, so it cannot get migration entries.
             boolean frozen =
                     freeze && !Mapping.staysExclusive(m, m.mm(mm).presentAt(va).page());
             return Outcome.ok(PmdMappings.split(frozen ? PmdMappings.toMigrationEntries(m, mm, va) : m, mm, va));
@@ -174,7 +180,7 @@ public final class Pmd {
             return m.page(entry.page()).exclusive() || hasSingleOwner(m, entry.page()) ? null : SHARED;
         }
 
-        /** Whether the only references are the PMD mapping and a swap cache that can be freed. */
+        /** Whether the only references are the PMD mapping and those of the swap cache, which can be dropped. */
         private static boolean hasSingleOwner(Machine m, Pfn page) {
             int cacheReferences = m.folio(page).cached() ? m.folio(page).pages() : 0;
             return m.references(page) == 1 + cacheReferences && (cacheReferences == 0 || Release.canFreeSwap(m, page));

@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps of page migration ({@code migrate_pages_batch}): isolate, unmap, copy, move the mapping, remap, finish. As
  * in Linux 6.12 the copy comes before the move. Until the move, the copy is <em>uncommitted</em>: a move that fails is
  * retried with the same destination, or undone. {@code m.kept(page)} counts the references of the page cache, the swap
- * cache and isolation.
+ * cache and isolation. A {@code guard} returns null if its step can be taken, and otherwise the reason to reject it.
  */
 public final class Migrate {
     private Migrate() {}
@@ -75,7 +75,7 @@ public final class Migrate {
         @Override
         public Outcome step(Machine m) {
             Pte.Present entry = m.mm(mm).presentAt(va);
-            if (Mapping.staysExclusive(m, entry.page())) {
+            if (Mapping.staysExclusive(m, entry.page())) { // the page is pinned
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             boolean exclusive = m.page(entry.page()).exclusive();
@@ -103,7 +103,8 @@ public final class Migrate {
             if (Folios.mappings(m, page) > 0) {
                 return STILL_MAPPED;
             }
-            // A pin keeps a private page mapped, but not one of shmem. A device's store after the copy would be lost.
+            // A pinned shmem page can be unmapped, unlike a private page. A device's store after the copy would be
+            // lost.
             if (m.file().holds(page) && m.pinsOfFolio(page) > 0) {
                 return PINNED;
             }
@@ -222,7 +223,7 @@ public final class Migrate {
         return Guards.isolated(m, page, FolioLock.MIGRATION);
     }
 
-    /** The page is isolated and has a destination, which has not taken its place. */
+    /** Requires that the page is isolated, and has a destination that has not replaced it yet. */
     private static @Nullable Rejection uncommitted(Machine m, Pfn page) {
         Rejection rejection = isolated(m, page);
         if (rejection != null) {

@@ -79,7 +79,8 @@ public final class Folios {
     // ---- allocation
 
     /**
-     * Requires naturally aligned, free frames that can be tagged if needed; null models a failed allocation.
+     * Requires naturally aligned, free frames that can be tagged if needed. A null page stands for an allocation that
+     * fails, which is always possible.
      *
      * @param tagged whether the pages are for a tagged VMA, or get copied tags ({@code __GFP_TAGGED})
      */
@@ -129,6 +130,7 @@ public final class Folios {
         SlotId firstOfDevice = m.bounds().slotsOf(m.bounds().swapDeviceOf(slot)).get(0);
         // Slots are numbered in the order of their devices' priority, highest first.
         for (SlotId before : m.bounds().slotIds().subList(0, firstOfDevice.index())) {
+            // canAllocate returns null if the slots are free.
             if (m.deviceStateOf(before) == SwapDeviceState.ON && canAllocate(m, before, order) == null) {
                 return true;
             }
@@ -173,7 +175,7 @@ public final class Folios {
     }
 
     /**
-     * Gives the folio's data to its slots, and frees those that have no swap entry.
+     * Gives the folio's data to its slots, and frees the slots to which no swap entry refers.
      *
      * @param after the state in which the folio has left the swap cache
      * @param before the state in which it still has its data and slots
@@ -207,8 +209,8 @@ public final class Folios {
     }
 
     /**
-     * The rollback in {@code arch_prepare_to_swap}: frees the saved tags of the folio's pages before the one that has
-     * failed.
+     * The rollback in {@code arch_prepare_to_swap}. Saving has failed for the page {@code failed}, so this frees the
+     * tags that were already saved for the earlier pages of its folio.
      */
     public static Machine freeTagsSavedBefore(Machine m, Pfn failed) {
         Machine out = m;
@@ -219,7 +221,7 @@ public final class Folios {
         return out;
     }
 
-    /** Whether writeback saves tags of the folio. */
+    /** Whether writeback saves any tags of the folio. It saves none if no swap entry refers to the folio any more. */
     public static boolean hasTagsToSave(Machine m, Pfn page) {
         return m.pagesOf(page).stream().anyMatch(subpage -> savesTagsAt(m, SaveAt.WRITEBACK, subpage))
                 && swapCount(m, page) > 0;

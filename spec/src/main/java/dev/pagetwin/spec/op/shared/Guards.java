@@ -16,7 +16,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Preconditions that several operations share. Each method returns null if its precondition holds in the state
- * {@code m}, and otherwise the reason for rejecting the step. The comment of each states the precondition.
+ * {@code m}, and otherwise the reason for rejecting the step. The comment of each method says what must be true.
  */
 public final class Guards {
     private Guards() {}
@@ -66,7 +66,7 @@ public final class Guards {
 
     /** A fault begins on a page that has a VMA. */
     public static @Nullable Rejection canBeginFault(Machine m, MmId mm, Va va) {
-        return canBeginRangeCall(m, mm, va, 1);
+        return canBeginRangeCall(m, mm, va, /* len= */ 1);
     }
 
     /** A fault or advice begins on a page of a private VMA. */
@@ -78,18 +78,19 @@ public final class Guards {
         return m.mm(mm).vmas().at(va).shared() ? Rejection.FILE_BACKED : null;
     }
 
-    /** The frame chosen for an allocation is free; null is an allocation that fails, which needs no frame. */
+    /** The frame chosen for an allocation is free; a null page stands for a failed allocation, and is accepted. */
     public static @Nullable Rejection canAllocate(Machine m, @Nullable Pfn page, boolean tagged) {
-        return Folios.canAllocate(m, page, 0, tagged);
+        return Folios.canAllocate(m, page, /* order= */ 0, tagged);
     }
 
-    /** A slot can be allocated, and this one is free; null is a search that finds none. */
+    /** Like {@link #canAllocSlots} for one slot. A null slot stands for a search that finds no free slot. */
     public static @Nullable Rejection canAllocSlot(Machine m, @Nullable SlotId slot) {
-        return canAllocSlots(m, slot, 0);
+        return canAllocSlots(m, slot, /* order= */ 0);
     }
 
     /** The slots for a folio of this order are free, on the enabled device of highest priority that has room. */
     public static @Nullable Rejection canAllocSlots(Machine m, @Nullable SlotId slot, int order) {
+        // Even a search that fails (a null slot) needs some enabled device.
         boolean isSwapOn = slot == null
                 ? m.devices().any(state -> state == SwapDeviceState.ON)
                 : m.deviceStateOf(slot) == SwapDeviceState.ON;
@@ -117,7 +118,7 @@ public final class Guards {
         return folio.writeback() ? Rejection.UNDER_WRITEBACK : null;
     }
 
-    /** The page is allocated, and this path has isolated it. */
+    /** The page is allocated, and {@code owner}, such as reclaim or migration, has isolated and locked it. */
     public static @Nullable Rejection isolated(Machine m, Pfn page, FolioLock owner) {
         if (m.free(page)) {
             return Rejection.PAGE_FREE;

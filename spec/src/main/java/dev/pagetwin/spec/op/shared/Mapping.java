@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Installs and removes present PTEs, with the effects on tags and on {@code PageAnonExclusive}. Each method with an
  * effect returns the next state. A PTE <em>exposes</em> tags if it is tagged and accessible. It may do so only once its
  * page has tag storage and valid tags. Without storage it is installed as {@code PROT_NONE}, and the next fault
- * reserves some.
+ * reserves the storage (a <em>fault-on-access</em> PTE).
  */
 public final class Mapping {
     private Mapping() {}
@@ -28,6 +28,8 @@ public final class Mapping {
      * storage, installs a fault-on-access PTE instead.
      */
     public static Machine setPte(Machine m, MmId mm, Va va, Pte.Present entry) {
+        // The new PTE may join a contpte block, whose PTEs share one access flag. So the folio's old PTEs are no longer
+        // certain to be old, and makeOldPtesUnknown records that.
         if (entry.exposesTags() && !m.hasStorage(entry.page())) {
             return AccessFlags.makeOldPtesUnknown(m.withPte(mm, va, entry.waiting()), mm, va);
         }
@@ -77,7 +79,7 @@ public final class Mapping {
         return new Pte.Present(page, vma.prot().min(Prot.RO), vma.mte(), /* dirty= */ false);
     }
 
-    /** The PTE that replaces a migration entry; a private one is writable only if it was before. */
+    /** The PTE that replaces a migration entry; in a private VMA it is writable only if the old PTE was. */
     public static Pte.Present pteAfterMigration(Vma vma, Pfn page, Pte.Migration entry) {
         return new Pte.Present(page, vma.pteProt(entry.writable() ? Prot.RW : Prot.RO), vma.mte(), entry.dirty());
     }
@@ -103,7 +105,10 @@ public final class Mapping {
                 setPte(restored, mm, va, swapInPte(m.mm(mm).vmas().at(va), page)), slot);
     }
 
-    /** Restores each page of a swap cache folio from its own slot; after a bypass, one page from the given slot. */
+    /**
+     * Restores saved tags. In a swap cache folio, each page gets the tags of its own slot. If the read has bypassed the
+     * swap cache, only the given page is restored, from the given slot.
+     */
     private static Machine restoreFolio(Machine m, Pfn page, SlotId slot) {
         if (!m.folio(page).cached()) {
             return restoreTags(m, page, slot);

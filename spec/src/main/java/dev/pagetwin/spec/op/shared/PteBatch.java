@@ -25,8 +25,8 @@ public final class PteBatch {
     private PteBatch() {}
 
     /**
-     * Returns the longest batch that starts at {@code from} and ends by {@code last}. Young and dirty bits may differ
-     * in it.
+     * Returns the longest batch that starts at {@code from} and ends by {@code last}. The PTEs of a batch may differ in
+     * their young and dirty bits.
      *
      * @param from the first address; the batch is empty if this is null, or has no present PTE
      * @param write whether the write bit must match too ({@code FPB_RESPECT_WRITE}), so that no PTE can gain it
@@ -43,6 +43,7 @@ public final class PteBatch {
         for (int i = from.index(); i <= last.index(); i++) {
             Va va = Va.of(i);
             Pte.Present entry = space.present(va);
+            // The page that this PTE must map to continue the batch.
             Pfn page = first.page().plus(batch.size());
             boolean matches = entry != null
                     && !space.pmdMapped(va)
@@ -59,14 +60,17 @@ public final class PteBatch {
         return batch;
     }
 
-    /** The PTE without the bits that may differ within a batch. */
+    /**
+     * The PTE with fixed values for the bits that may differ in a batch: young, dirty and, unless {@code write}, the
+     * write bit.
+     */
     private static Pte.Present comparableBits(Pte.Present entry, boolean write) {
         return write || !entry.prot().writable()
                 ? entry.unmarked()
                 : entry.unmarked().withProt(Prot.RO);
     }
 
-    /** Spreads the young and dirty bits over the batch. */
+    /** Makes all PTEs of the batch young if one is young, and all dirty if one is dirty. */
     public static Machine gatherYoungAndDirty(Machine m, MmId mm, List<Va> batch) {
         boolean young = batch.stream().anyMatch(va -> m.mm(mm).presentAt(va).age() == YOUNG);
         Machine out = withDirty(m, mm, batch, anyDirty(m, mm, batch));
@@ -94,8 +98,8 @@ public final class PteBatch {
     }
 
     /**
-     * Spreads the young and dirty bits over the batch, and then takes a step once for each PTE. That step must be one
-     * that handles the next PTE of the call in progress.
+     * Spreads the young and dirty bits over the batch, and then takes a step once for each PTE. The step must handle
+     * the next PTE of the call in progress.
      */
     public static Outcome applyToEach(Machine m, MmId mm, List<Va> batch, Op singleStep) {
         Machine out = gatherYoungAndDirty(m, mm, batch);
@@ -105,7 +109,10 @@ public final class PteBatch {
         return Outcome.ok(out);
     }
 
-    /** The addresses of a large folio that is fully mapped from here, by PTEs or a PMD; otherwise empty. */
+    /**
+     * Returns the addresses of a large folio that is mapped whole, starting at {@code va}, by PTEs or by a PMD (a
+     * leaf). Returns an empty list if there is no such folio. For {@code write} see {@link #matching}.
+     */
     public static List<Va> wholeFolio(Machine m, MmId mm, Va va, boolean write) {
         if (m.mm(mm).leaves().has(va)) {
             return m.mm(mm).present(va) == null ? List.of() : m.mm(mm).pagesAt(va);

@@ -72,7 +72,7 @@ public final class Pageout {
             if (rejection == null) {
                 rejection = isolated(m, m.mm(mm).presentAt(va).page());
             }
-            return rejection == null ? Guards.notMlocked(m, mm, va, 1) : rejection;
+            return rejection == null ? Guards.notMlocked(m, mm, va, /* len= */ 1) : rejection;
         }
 
         @Override
@@ -112,6 +112,7 @@ public final class Pageout {
             if (rejection != null) {
                 return rejection;
             }
+            // A failure can be injected only if this step saves tags, and so allocates.
             boolean saves = slot != null && Folios.savesTagsAt(m, SaveAt.UNMAP, page);
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
         }
@@ -119,10 +120,11 @@ public final class Pageout {
         @Override
         public Outcome step(Machine m) {
             Offset off = m.file().offsetOf(page);
+            // A null offset means that a hole was punched meanwhile, so the page has left the file.
             if (slot == null || off == null) {
                 return Outcome.failed(Errno.ENOSPC, Folios.unlock(m, page));
             }
-            if (tagalloc.failsAmong(1)) {
+            if (tagalloc.failsAmong(/* allocations= */ 1)) {
                 return Outcome.failed(Errno.ENOMEM, Folios.unlock(m, page));
             }
             Folio folio = m.folio(page).withSlot(slot).withDirty(true).withLock(FolioLock.RECLAIM);
@@ -150,6 +152,7 @@ public final class Pageout {
 
         @Override
         public Outcome step(Machine m) {
+            // kept(): the references of the page cache and of isolation. Any other reference is an extra one.
             if (m.references(page) > m.kept(page)) {
                 return Outcome.failed(Errno.EBUSY, Folios.unlock(m, page));
             }

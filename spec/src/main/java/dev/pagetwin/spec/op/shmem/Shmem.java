@@ -118,6 +118,7 @@ public final class Shmem {
             if (page == null) {
                 return NOT_RESIDENT;
             }
+            // The fault also has to wait while another task initialises the tags of the page.
             return m.folio(page).locked() ? FOLIO_LOCKED : Mapping.waitsForTags(m, newPte(m, page));
         }
 
@@ -198,6 +199,7 @@ public final class Shmem {
         @Override
         public @Nullable Rejection guard(Machine m) {
             SlotId slot = m.file().swapped(off);
+            // A swapoff must be running, on the device of the page's slot.
             if (!m.swapoffRunning() || (slot != null && m.deviceStateOf(slot) != SwapDeviceState.IN_SWAPOFF)) {
                 return NO_SWAPOFF_RUNNING;
             }

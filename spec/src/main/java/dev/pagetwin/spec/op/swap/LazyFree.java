@@ -28,6 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The steps of {@code MADV_FREE}. Until the next store, a private page may read as either its old content or zeroes,
  * data and tags together; reclaim decides for each page. A folio that reclaim may discard is called <em>lazyfree</em>.
  * The page's {@code ghost}, the content that the process must read, records that zeroes are allowed too.
+ *
+ * <p>In each step, {@code guard} returns null if the step can be taken in state {@code m}, and otherwise the reason to
+ * reject it. {@code step} returns the result and the next state.
  */
 public final class LazyFree {
     private LazyFree() {}
@@ -43,7 +46,7 @@ public final class LazyFree {
         public @Nullable Rejection guard(Machine m) {
             Rejection rejection = Guards.canBeginPrivateFault(m, mm, va);
             if (rejection == null) {
-                rejection = Guards.notMlocked(m, mm, va, 1);
+                rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
             }
             if (rejection != null) {
                 return rejection;
@@ -67,6 +70,7 @@ public final class LazyFree {
 
         private boolean canBecomeLazyFree(Machine m, Pfn page) {
             Folio folio = m.folio(page);
+            // Leaving the swap cache, or clearing the dirty flag, needs the folio lock.
             boolean needsLock = folio.cached() || folio.dirty();
             boolean mustStayInSwapCache = folio.cached() && !Release.canFreeSwap(m, page);
             boolean harmsNobodyElse = m.mappings(page) == 1 || sparesOtherProcesses(m, mm, page);
@@ -123,9 +127,10 @@ public final class LazyFree {
     }
 
     /**
-     * Whether a shared folio may become lazyfree. Linux checks the map count only if the folio is dirty or in the swap
-     * cache, and otherwise relies on the dirty PTEs of the other processes. The model checks those too: after a swap
-     * cache bypass they are clean, and their content would vanish.
+     * Whether a shared folio may become lazyfree without a loss of data for the other processes. Linux checks the map
+     * count only if the folio is dirty or in the swap cache. Otherwise it assumes that the PTEs of the other processes
+     * are dirty, which keeps reclaim from discarding the folio. The model checks that assumption: after a swap-in that
+     * bypassed the swap cache, those PTEs are clean.
      */
     public static boolean sparesOtherProcesses(Machine m, MmId mm, Pfn page) {
         Folio folio = m.folio(page);
@@ -151,6 +156,6 @@ public final class LazyFree {
         if (folio.locked()) {
             return FOLIO_LOCKED;
         }
-        return folio.lazyFree() ? Guards.notMlocked(m, mm, va, 1) : NOT_LAZY_FREE;
+        return folio.lazyFree() ? Guards.notMlocked(m, mm, va, /* len= */ 1) : NOT_LAZY_FREE;
     }
 }

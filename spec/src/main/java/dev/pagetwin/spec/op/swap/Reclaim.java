@@ -115,11 +115,11 @@ public final class Reclaim {
             if (m.folio(entry.page()).lock() != FolioLock.RECLAIM) {
                 return NOT_ISOLATED;
             }
-            rejection = Guards.notMlocked(m, mm, va, 1);
+            rejection = Guards.notMlocked(m, mm, va, /* len= */ 1);
             if (rejection != null) {
                 return rejection;
             }
-            // SPARC (scrub) gives every page tags, and saves them only for a tagged PTE.
+            // With the option scrub, as on SPARC, every page has tags, but they are saved only for a tagged PTE.
             boolean savesForPte = entry.tagged() || !m.bounds().profile().scrub();
             boolean saves = Folios.savesTagsAt(m, SaveAt.UNMAP, entry.page()) && savesForPte && !dup.injects();
             return tagalloc.injects() && !saves ? CANNOT_FAIL : null;
@@ -127,11 +127,11 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (dup.injects() || tagalloc.failsAmong(1)) {
+            if (dup.injects() || tagalloc.failsAmong(/* allocations= */ 1)) {
                 return Outcome.failed(Errno.ENOMEM, m);
             }
             Pfn page = m.mm(mm).presentAt(va).page();
-            if (Mapping.staysExclusive(m, page)) {
+            if (Mapping.staysExclusive(m, page)) { // the page is pinned
                 return Outcome.failed(Errno.EBUSY, Mapping.clearAndRestore(m, mm, va));
             }
             SlotId slot = Folios.slot(m, page);
@@ -169,7 +169,7 @@ public final class Reclaim {
 
         @Override
         public Outcome step(Machine m) {
-            if (Folios.swapCount(m, page) == 0) {
+            if (Folios.swapCount(m, page) == 0) { // no swap entry needs the content
                 return Outcome.ok(Release.deleteFromSwapCache(Folios.unlock(m, page), page));
             }
             List<Pfn> tagged = Folios.taggedPages(m, page);

@@ -115,6 +115,7 @@ public final class SwapIn {
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
             Pfn page = call.held();
+            // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.Map.
             if (call.bypass() && m.folio(page).large()) {
                 return LARGE;
             }
@@ -129,6 +130,7 @@ public final class SwapIn {
             Pte.Swap entry = m.mm(mm).swap(call.va());
             Machine out = m.withCall(mm, null);
             if (!pageStillHasSlot || entry == null || !entry.slot().equals(call.slot())) {
+                // Another task has changed the page or the PTE. Drop the reference, and release a bypassed slot.
                 out = Release.put(out, page);
                 return Outcome.failed(Errno.EAGAIN, call.bypass() ? Release.swapFree(out, call.slot()) : out);
             }
@@ -147,7 +149,9 @@ public final class SwapIn {
                 return rejection;
             }
             SwappingIn call = m.call(mm, SwappingIn.class);
-            return canReadSlot(m, call.slot()) == null ? SLOT_READABLE : null;
+            // A retry is allowed only if the slot cannot be read.
+            boolean isReadable = canReadSlot(m, call.slot()) == null;
+            return isReadable ? SLOT_READABLE : null;
         }
 
         @Override
@@ -171,6 +175,7 @@ public final class SwapIn {
         if (m.cachedAt(slot) != null) {
             return CACHED;
         }
+        // claimed(): another fault is reading the slot, and bypasses the swap cache.
         return m.claimed(slot) ? SLOT_CLAIMED : null;
     }
 
@@ -179,7 +184,7 @@ public final class SwapIn {
         return m.bounds().profile().device() == Device.SYNC && m.users(slot) == 1;
     }
 
-    /** The fault has begun, and has no page yet. */
+    /** Requires a swap fault in progress that has no page yet. */
     public static @Nullable Rejection needsPage(Machine m, MmId mm) {
         Rejection rejection = inSwapFault(m, mm);
         return rejection == null && m.call(mm, SwappingIn.class).page() != null ? CACHED : rejection;
@@ -192,6 +197,7 @@ public final class SwapIn {
             return rejection;
         }
         SwappingIn call = m.call(mm, SwappingIn.class);
+        // A fault on shmem ends with Shmem.SwapIn instead.
         if (m.mm(mm).vmas().at(call.va()).shared()) {
             return NO_SUCH_CALL;
         }

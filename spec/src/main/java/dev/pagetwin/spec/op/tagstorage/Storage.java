@@ -32,9 +32,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>{@link Reserve} begins to reserve the folio's blocks, and {@link Claim} takes each once its data has migrated
  *       away. {@link Map} then makes the PTE accessible.
- *   <li>A block stays busy, so {@link Fail} has the folio itself migrated.
- *   <li>The page cannot have tags at all, so {@link Evacuate} has it migrated.
+ *   <li>A block stays busy, so {@link Fail} isolates the faulting folio, to migrate it to other frames.
+ *   <li>The page cannot have tags at all, so {@link Evacuate} isolates it for migration.
  * </ul>
+ *
+ * <p>A {@code guard} returns null if its step can be taken in state {@code m}, and otherwise the reason to reject it.
  */
 public final class Storage {
     /** Attempts to reserve a busy block ({@code -EBUSY} from {@code cma_alloc_range}). */
@@ -99,10 +101,11 @@ public final class Storage {
             if (!m.pagesOf(entry.page()).stream().allMatch(m::taggable)) {
                 return NOT_TAGGABLE;
             }
-            if (m.claim() != null) {
+            if (m.claim() != null) { // another reservation is in progress
                 return STORAGE_LOCKED;
             }
-            // Linux takes the folio lock only after it has allocated the migration destination.
+            // Migration in Linux locks the folio only after it has allocated the destination. So a folio that awaits
+            // its copy may in fact be unlocked.
             Folio folio = m.folio(entry.page());
             return folio.locked() && !folio.awaitsCopy() ? FOLIO_LOCKED : null;
         }
@@ -138,6 +141,7 @@ public final class Storage {
             if (next < blocks.size()) {
                 return Outcome.ok(m.withCall(mm, call.at(blocks.get(next), /* failures= */ 0)));
             }
+            // That was the last block. A new folio is now mapped; for any other, the fault drops its reference.
             Machine out = m.withStorage(call.page()).withCall(mm, null);
             return Outcome.ok(
                     call.allocating()

@@ -37,6 +37,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implements Op {
     // This record is the step that begins the call. A Call.Protecting then records the next PTE to change. For each
     // PTE, ClearTags runs if the page needs its tags initialised, and then ChangePte installs the new PTE.
+    // In each step, guard returns null if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         return Guards.canBeginRangeCall(m, mm, va, len);
@@ -44,6 +45,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     @Override
     public Outcome step(Machine m) {
+        // A PMD mapping that crosses an end of the range is split first.
         Machine afterSplit = PmdMappings.splitAcross(m, mm, va, Guards.last(va, len));
         Mm space = afterSplit.mm(mm);
         for (int i = 0; i < len; i++) {
@@ -67,6 +69,7 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
 
     /** The PTE under the VMA's new attributes ({@code can_change_pte_writable}). */
     public static Pte.Present withVmaAttributes(Machine m, Pte.Present entry, Vma vma) {
+        // A private page that is not exclusive stays read-only, so that a write faults and can copy it.
         Prot maxProt = m.page(entry.page()).exclusive() ? Prot.RW : Prot.RO;
         return new Pte.Present(entry.page(), vma.pteProt(maxProt), vma.mte(), entry.dirty(), entry.age());
     }
@@ -138,9 +141,11 @@ public record Mprotect(MmId mm, Va va, int len, Prot prot, boolean mte) implemen
             if (call == null) {
                 return NO_SUCH_CALL;
             }
+            // ClearTags has run, so this call already holds the tag lock of the page.
             if (call.clearing()) {
                 return null;
             }
+            // The step must wait while another task initialises the tags of one of the pages.
             for (Va va : m.mm(mm).pagesAt(call.next())) {
                 Pte.Present target = newPte(m, mm, va);
                 if (target != null && Mapping.waitsForTags(m, target) != null) {
