@@ -28,7 +28,7 @@ final class ParkedTagsBugs {
                     .in(TagStorage.class, WritesThrough::new),
             // mprotect races with migration, and the copy drops the tags.
             storage("tagstorage-mprotect-race-loses-tags", "tiny-storage-copy-race", "NoLostTags")
-                    // Only the refinement check finds this bug.
+                    // Compare only what a design must promise, so that the run goes on to the lost tags.
                     .byRefinement()
                     .from("discussion of " + Subjects.TAG_STORAGE)
                     .in(Migrate.class, k -> new Migrate(k) {

@@ -27,7 +27,9 @@ import java.util.List;
  * <p>The caller reads the name of the field and of the preset. The methods here get the {@code key=value} words.
  */
 public final class BoundsReader {
-    /** The keys of the {@code bounds} field, in the order in which they must come. Those after "data" are optional. */
+    /**
+     * The keys of the {@code bounds} field, in the order in which they must come. The keys after "data" are optional.
+     */
     public static final List<String> SIZES = List.of(
             "mms",
             "vas",
@@ -58,10 +60,13 @@ public final class BoundsReader {
     /** The most data pages whose tags one page of tag storage can hold. */
     private static final int MAX_RATIO = 64;
 
-    /** The values that {@code claim=} may have. The default is written by leaving the key out. */
+    /**
+     * The values that {@code claim=} may have, which says when a page reserves its tag storage. The default is written
+     * by leaving the key out.
+     */
     private static final Claim[] NON_DEFAULT_CLAIMS = {Claim.WHEN_TAGGED, Claim.ALWAYS};
 
-    /** The numbers of a {@code bounds} field. The components are those of {@link Bounds}. */
+    /** The numbers of a {@code bounds} field. {@link Bounds} explains each component. */
     record Sizes(
             int mms,
             int vas,
@@ -88,7 +93,7 @@ public final class BoundsReader {
     /**
      * Parses the sizes and regions of a bounds line.
      *
-     * @throws CexException if one is malformed, or they contradict each other
+     * @throws CexException if a size or region is malformed, or they contradict each other
      */
     public static Bounds bounds(Words words, Profile profile) throws CexException {
         Sizes sizes = sizes(words);
@@ -106,6 +111,7 @@ public final class BoundsReader {
         int granules = sizeValue(words, "granules").number(1, MAX_GRANULES);
         int tags = sizeValue(words, "tags").number(1, MAX_VALUES);
         int data = sizeValue(words, "data").number(1, MAX_VALUES);
+        // An optional size that is left out means no shmem pages, no large folios, one swap device, or no contpte.
         int offsets = words.hasKey("offsets") ? sizeValue(words, "offsets").number(1, MAX_OFFSETS) : 0;
         int order = words.hasKey("order") ? sizeValue(words, "order").number(1, maxOrder(pages)) : 0;
         int devices = words.hasKey("devices") ? devices(sizeValue(words, "devices"), slots, order) : 1;
@@ -121,7 +127,8 @@ public final class BoundsReader {
     /** Slots are divided evenly between swap devices, and a folio's slots lie on one device. */
     private static int devices(Word word, int slots, int order) throws CexException {
         int devices = word.number(2, Math.min(slots, Bounds.MAX_DEVICES));
-        if (slots % (devices << order) != 0) {
+        int slotsOfOneFolioPerDevice = devices << order;
+        if (slots % slotsOfOneFolioPerDevice != 0) {
             throw word.unexpected("a number of swap devices that divides " + slots + " slots evenly");
         }
         return devices;
@@ -130,7 +137,8 @@ public final class BoundsReader {
     /** Reads the number of PTEs in a contpte block. */
     private static int cont(Word word) throws CexException {
         int cont = word.number(1, MAX_CONT_PTES);
-        if (Integer.bitCount(cont) != 1) {
+        boolean isPowerOfTwo = Integer.bitCount(cont) == 1;
+        if (!isPowerOfTwo) {
             throw word.unexpected("a power of two");
         }
         return cont;
@@ -173,6 +181,7 @@ public final class BoundsReader {
         Device device = Fields.choice(profileValue(words, "device"), Device.values(), ValueText::text);
         boolean scrub = words.hasKey("scrub");
         if (scrub) {
+            // Only check the value. "on" is the only legal value, since "off" is written by leaving the key out.
             Fields.choice(profileValue(words, "scrub"), new String[] {"on"}, text -> text);
         }
         // Any other word in this place is reported as a malformed claim=.

@@ -14,7 +14,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The legal values of one argument of an operation, on a machine of a given size. Parses a value from its text in a
- * counterexample, and lists the legal ones in the error message.
+ * counterexample, and lists the legal values in the error message.
  */
 public final class Choices {
     /**
@@ -55,10 +55,12 @@ public final class Choices {
      * @throws CexException if the word is no value of the argument
      */
     public @Nullable Object readHandWritten(Word word) throws CexException {
+        // Processes are always named by letters, never by numbers.
         if (DECIMAL.matcher(word.text()).matches() && arg.type() != MmId.class) {
             int number = Integer.parseInt(word.text());
             for (Object value : values) {
-                if (value instanceof Id id ? id.index() == number : Objects.equals(value, number)) {
+                boolean hasThatNumber = value instanceof Id id ? id.index() == number : Objects.equals(value, number);
+                if (hasThatNumber) {
                     return value;
                 }
             }
@@ -72,7 +74,10 @@ public final class Choices {
         return indexOf(text) >= 0 || acceptsFailNth() && FAIL_NTH.matcher(text).matches();
     }
 
-    /** Whether the argument may name the allocation that fails. Only a design's save of tags makes several. */
+    /**
+     * Whether the argument may name the allocation that fails. Only {@code tagalloc} may, since saving tags is the only
+     * step in which a design can allocate several times.
+     */
     private boolean acceptsFailNth() {
         return arg.name().equals("tagalloc");
     }
@@ -83,10 +88,12 @@ public final class Choices {
      */
     private int indexOf(String text) {
         int number = 0;
+        // Parse the digits at the end of the text. Any other character resets the number.
         for (char digit : text.toCharArray()) {
             number = Character.isDigit(digit) ? 10 * number + digit - '0' : 0;
         }
         for (int i = 0; i < values.size(); i++) {
+            // Start one position early, since some lists count from 1.
             int index = Math.floorMod(number - 1L + i, values.size());
             if (text(index).equals(text)) {
                 return index;

@@ -33,9 +33,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param preset the named configuration that the bounds came from; informational
  * @param bounds the size of the model
  * @param compare the comparison mode
- * @param minimal the length and minimality guarantee
+ * @param minimal the number of steps, and how far they are known to be minimal
  * @param source the search that found it
- * @param description the description, by line; the first must not be blank, and long ones are rewrapped
+ * @param description the description, by line; the first line must not be blank, and long lines are rewrapped
  * @param steps the steps, with the specification's results
  * @param divergence the failure at the last step; its text is sanitised for the file format
  * @param end the user-visible effect, or null if none is known
@@ -68,8 +68,8 @@ public record Counterexample(
     /**
      * The user-visible effect of a divergence.
      *
-     * @param steps any further steps needed to expose it, with the specification's results from the implementation's
-     *     state
+     * @param steps any further steps that are needed to expose the effect. Their results are what the specification
+     *     gives when it continues from the implementation's wrong state.
      * @param harm the effect after the last step
      */
     public record End(List<Step> steps, Harm harm) {
@@ -77,7 +77,10 @@ public record Counterexample(
             steps = List.copyOf(steps);
         }
 
-        /** The harm that the failing step itself does or, if there is none, the harm that it risks. Null if neither. */
+        /**
+         * Returns the harm that the failing step itself does. If it does none, returns the harm that could follow from
+         * the wrong state. Returns null if no such risk is known either.
+         */
         public static @Nullable End of(Counterexample cex, Design design) {
             End immediate = of(cex, design, List.of());
             if (immediate != null) {
@@ -95,7 +98,8 @@ public record Counterexample(
             }
             List<Step> taken = new ArrayList<>();
             for (Op op : ops) {
-                Result result = after.harm() != null ? null : after.step(op);
+                boolean harmHasShown = after.harm() != null;
+                Result result = harmHasShown ? null : after.step(op);
                 if (result == null) {
                     break;
                 }
@@ -124,6 +128,7 @@ public record Counterexample(
         description.forEach(line -> requireValid("description", line, Texts.isDescription(line, Texts.DESCRIPTION)));
         steps = List.copyOf(steps);
         requireValid("steps", steps.size() + " steps", !steps.isEmpty() && steps.size() <= Texts.STEPS);
+        // reads() tests whether the steps could be parsed again after printing.
         requireValid("steps", steps.toString(), StepReader.reads(bounds, steps));
         if (end != null) {
             requireValid("harm", end.harm().words(), Texts.isText(end.harm().words(), Texts.DESCRIPTION));
@@ -169,7 +174,7 @@ public record Counterexample(
                 id,
                 title(Texts.clean(divergence)),
                 design,
-                null,
+                /* bug= */ null,
                 preset,
                 bounds,
                 compare,
@@ -178,11 +183,11 @@ public record Counterexample(
                 description,
                 steps(run),
                 divergence,
-                null,
-                "");
+                /* end= */ null,
+                /* why= */ "");
     }
 
-    /** Whether the title is still the one from the search, which only repeats the failure. */
+    /** Whether the counterexample still has its generated title, which only repeats the failure. */
     public boolean isUntitled() {
         return title.startsWith(divergence.failure().verdict() + " at step ");
     }
@@ -218,7 +223,7 @@ public record Counterexample(
 
     /**
      * A copy whose id consists of the design, the failing operation, and a digest of the machine and the steps, such as
-     * {@code mte-unuse-3af631fe}. Saving it as a test then overwrites another file only if that holds the same test.
+     * {@code mte-unuse-3af631fe}. Two different counterexamples thus never get the same file name.
      */
     public Counterexample namedBySteps() {
         String digest = Digest.of(
@@ -273,7 +278,7 @@ public record Counterexample(
     }
 
     /**
-     * A copy with the steps of another run, such as a shrunk one.
+     * A copy with the steps of another run, such as a shrunk run.
      *
      * @throws IllegalArgumentException if the run did not diverge
      */

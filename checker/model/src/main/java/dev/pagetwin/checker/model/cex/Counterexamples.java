@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /**
  * The entry point for reading and writing counterexample ({@code .cex}) files. {@link Parser} describes their format.
  * Reading also accepts an email that quotes or attaches such a file. This class also locates the <em>committed</em>
- * counterexamples, which are those in the project's {@code counterexamples} directory.
+ * counterexamples, which are the files in the project's {@code counterexamples} directory.
  */
 public final class Counterexamples {
     /** The file name extension. */
@@ -79,7 +79,8 @@ public final class Counterexamples {
         Counterexample cex = parseFileOrMail(file, bytes);
         // Printing pads the columns, so a file within the limit might be too long to save again. A small file cannot
         // grow that much, and is not printed to find out.
-        int canonicalBytes = bytes.length < Texts.BYTES / Texts.LINE ? 0 : bytes(cex).length;
+        boolean isSmallFile = bytes.length < Texts.BYTES / Texts.LINE;
+        int canonicalBytes = isSmallFile ? 0 : toUtf8(cex).length;
         if (canonicalBytes > Texts.BYTES) {
             throw new CexException(file, 1, 1, canonicalBytes + " bytes in canonical form", "at most " + Texts.BYTES);
         }
@@ -95,7 +96,8 @@ public final class Counterexamples {
         } catch (CexException e) {
             failure = e;
         }
-        // If nothing parses, a plain file gets the error above, and an email the error of its first embedded file.
+        // Choose the error to report if nothing parses. Input that starts like a plain file (isBare) keeps the error
+        // above. An email gets the error of the first counterexample in it.
         boolean isErrorChosen = lines.isBare();
         for (String text : MimeDecoder.decode(file, bytes)) {
             Lines found = Unquoter.find(file, text);
@@ -164,14 +166,14 @@ public final class Counterexamples {
      * @throws IOException if the text is too long to be read back, or the file cannot be written
      */
     public static void save(Path file, Counterexample cex) throws IOException {
-        byte[] bytes = bytes(cex);
+        byte[] bytes = toUtf8(cex);
         if (bytes.length > Texts.BYTES) {
             throw new IOException(file + " would have " + bytes.length + " bytes; at most " + Texts.BYTES);
         }
         AtomicFile.write(file, bytes);
     }
 
-    private static byte[] bytes(Counterexample cex) {
+    private static byte[] toUtf8(Counterexample cex) {
         return print(cex).getBytes(StandardCharsets.UTF_8);
     }
 }

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 
 /**
  * Reads the fields of a counterexample file for the {@link Parser}. A field is a line that begins with its name, such
- * as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next one.
+ * as {@code design mte}. The fields must come in the order of {@link #NAMES}, so each call reads the next field.
  */
 final class Fields {
     static final List<String> NAMES = List.of(
@@ -30,7 +30,8 @@ final class Fields {
         Line line = lines.next(expected);
         Words words = line.words();
         Word head = words.next();
-        if (!line.text().isEmpty() && head.at() > 0) {
+        boolean isIndented = !line.text().isEmpty() && head.at() > 0;
+        if (isIndented) {
             throw line.error(0, "a space", expected);
         }
         if (!head.is(name)) {
@@ -51,7 +52,7 @@ final class Fields {
         return present;
     }
 
-    /** The next field, a name. */
+    /** Reads the next field, whose value is a name. {@code expected} describes the value, for an error message. */
     String name(String expected) throws CexException {
         Words words = next();
         String name = name(words.next(), expected);
@@ -59,7 +60,7 @@ final class Fields {
         return name;
     }
 
-    /** The next field, the name of a design. */
+    /** Reads the next field, whose value is the name of a design. */
     String design() throws CexException {
         Words words = next();
         Word word = words.next();
@@ -85,7 +86,7 @@ final class Fields {
         return word.text();
     }
 
-    /** The next field, free text. */
+    /** Reads the next field, whose value is free text. */
     String text(String expected) throws CexException {
         Word phrase = next().phrase();
         if (phrase.isEnd()) {
@@ -102,7 +103,7 @@ final class Fields {
         }
     }
 
-    /** The next field, one of several words. */
+    /** Reads the next field, whose value is one of {@code choices}. {@code text} gives the word for each choice. */
     <T> T choice(T[] choices, Function<T, String> text) throws CexException {
         Words words = next();
         T value = choice(words.next(), choices, text);

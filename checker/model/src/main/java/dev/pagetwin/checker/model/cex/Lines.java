@@ -55,7 +55,7 @@ final class Lines {
         String invalidByte = isValidUtf8 ? "" : String.format(Locale.ROOT, "byte 0x%02x", bytes[in.position()]);
         List<Row> rows = new ArrayList<>();
         for (String text : out.flip().toString().split("\n", -1)) {
-            rows.add(new Row(text, rows.size() + 1, 0));
+            rows.add(new Row(text, rows.size() + 1, /* before= */ 0));
         }
         return new Lines(file, rows, invalidByte);
     }
@@ -63,8 +63,8 @@ final class Lines {
     /** Wraps lines extracted from an email. */
     static Lines of(String file, List<Row> found) {
         List<Row> rows = new ArrayList<>(found);
-        rows.add(new Row("", found.get(found.size() - 1).number() + 1, 0));
-        return new Lines(file, rows, "");
+        rows.add(new Row("", found.get(found.size() - 1).number() + 1, /* before= */ 0));
+        return new Lines(file, rows, /* invalidByte= */ "");
     }
 
     /** The next logical line. Lines indented by at least {@link Texts#COLUMN} are continuations. */
@@ -75,9 +75,11 @@ final class Lines {
             Row row = takeRow(expected);
             int from = pieces.isEmpty() ? 0 : Texts.indentation(row.text());
             if (!pieces.isEmpty()) {
-                // A lightly indented row starts a new column, which needs a wide gap. Any other continues the text.
+                // A row with less indentation than a field's value starts a new column of a table. Columns are
+                // separated by several spaces. Any other row continues the text after a single space.
                 text.append(from < Texts.FIELD ? "   " : " ");
             }
+            // A piece maps this part of the joined text back to its place in the file, for error messages.
             pieces.add(new Line.Piece(text.length(), row.number(), row.before() + from));
             text.append(row.text(), from, row.text().length());
         } while (at(Texts.COLUMN));

@@ -24,14 +24,14 @@ public final class MimeDecoder {
     /** The line before each mail of an mbox: the sender and a date. */
     private static final Pattern MBOX_SEPARATOR = Pattern.compile("(?md)^From \\S++ ++\\w{3} \\w{3} [ \\d]?\\d .*\\n");
 
-    /** mime4j reads through one stream for each level, so unlimited nesting would overflow the stack. */
+    /** mime4j stacks one input stream for each level of nested parts, so unlimited nesting would overflow the stack. */
     private static final int MAX_DEPTH = 32;
 
     private MimeDecoder() {}
 
     /**
-     * The text of each part, in order. Input that needs no decoding is returned whole, so that errors have its line
-     * numbers.
+     * The text of each part, in order. Input that needs no decoding is returned whole, so that the line numbers in
+     * errors match the user's file.
      *
      * @param file the name to use in errors
      * @throws CexException if the mail's MIME parts are malformed or nested too deeply
@@ -49,10 +49,14 @@ public final class MimeDecoder {
         }
     }
 
-    /** The part that needs mime4j, which only the command line has. */
+    /**
+     * The code that needs the library mime4j. It is a separate class, since only the command-line tool has that library
+     * on its class path.
+     */
     private static final class Mails {
         private final String file;
         private final List<String> parts = new ArrayList<>();
+        /** Whether the mail has nested parts, a transfer encoding or a charset other than UTF-8. */
         private boolean needsDecoding;
 
         Mails(String file) {

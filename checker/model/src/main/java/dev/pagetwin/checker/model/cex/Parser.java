@@ -60,10 +60,10 @@ public final class Parser {
     }
 
     static Counterexample parse(Lines lines) throws CexException {
-        return new Parser(lines).file();
+        return new Parser(lines).readFile();
     }
 
-    private Counterexample file() throws CexException {
+    private Counterexample readFile() throws CexException {
         readVersion();
 
         // The header. Each call on fields reads the next field. A string argument is what an error says was expected.
@@ -71,6 +71,7 @@ public final class Parser {
         String title = fields.text("a title");
         String design = fields.design();
         String bug = fields.name("the id of a bug, or none");
+        // The field "bounds" has the preset and the sizes. The field "profile" follows it.
         Words words = fields.next();
         Word presetWord = words.next();
         String preset = Fields.preset(presetWord);
@@ -81,7 +82,7 @@ public final class Parser {
         Compare compare = fields.choice(Compare.values(), ValueText::text);
         FailureClass failure = fields.choice(FailureClass.values(), FailureClass::verdict);
         List<String> broken = readBrokenProperties();
-        Minimal minimal = minimal();
+        Minimal minimal = readMinimal();
         String source = fields.text("a source");
         readSeparator();
 
@@ -90,11 +91,11 @@ public final class Parser {
         List<String> description = reader.description(lines);
         List<Step> steps = reader.steps(lines);
 
-        // The footer. Steps after the failing one lead to the harm that user space sees.
+        // The footer. Any steps after the failing step lead to the harm that user space sees.
         int failingStep = readFailingStep(steps.size());
         List<Difference> differences = DifferenceReader.differences(lines);
         boolean hasHarm = fields.isThere();
-        End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), harm(steps.size())) : null;
+        End end = hasHarm ? new End(steps.subList(failingStep, steps.size()), readHarm(steps.size())) : null;
         boolean isAtSeparator = lines.at(Printer.RULE);
         String why = isAtSeparator ? "" : fields.text("the root cause in a sentence");
         readSeparator();
@@ -148,6 +149,7 @@ public final class Parser {
         }
         addProperty(word, word.text(), broken);
         words.end();
+        // Refuse a list that is too long for one line.
         Fields.bounded(word, String.join(", ", broken).length());
         return broken;
     }
@@ -162,7 +164,7 @@ public final class Parser {
         broken.add(name);
     }
 
-    private Minimal minimal() throws CexException {
+    private Minimal readMinimal() throws CexException {
         Word phrase = fields.next().phrase();
         Minimal minimal = Minimal.parse(phrase.text());
         if (minimal == null) {
@@ -199,7 +201,7 @@ public final class Parser {
     }
 
     /** Reads the {@code harm} field, which must name the last step. */
-    private Harm harm(int lastStep) throws CexException {
+    private Harm readHarm(int lastStep) throws CexException {
         Word phrase = fields.next().phrase();
         Matcher parts = HARM.matcher(phrase.text());
         if (!parts.matches()

@@ -57,7 +57,7 @@ public final class Printer {
         field("source", cex.source());
     }
 
-    /** The sizes, such as {@code mms=1 vas=2}. */
+    /** Formats the machine's sizes, such as {@code mms=1 vas=2}. Optional sizes are left out at their defaults. */
     public static String bounds(Bounds b) {
         return "mms=" + b.mms() + " vas=" + b.vas() + " pages=" + b.pages() + " slots=" + b.slots() + " granules="
                 + b.granules() + " tags=" + b.tags() + " data=" + b.data()
@@ -70,7 +70,7 @@ public final class Printer {
                         : " ratio=" + b.regions().get(0).ratio() + " regions=" + RegionText.print(b.regions()));
     }
 
-    /** The options, such as {@code save=unmap}. */
+    /** Formats the machine's options, such as {@code save=unmap}. The last three are left out at their defaults. */
     public static String profile(Profile p) {
         return "save=" + ValueText.text(p.save()) + " slotcache=" + (p.slotCache() ? "on" : "off") + " device="
                 + ValueText.text(p.device()) + (p.scrub() ? " scrub=on" : "")
@@ -89,6 +89,7 @@ public final class Printer {
             String args = OpText.args(step.op());
             String result = "= " + step.result().text();
             String row = head + pad(args, ARGUMENTS_WIDTH) + "  " + result;
+            // If the row is too wide, drop the padding of the arguments, or else put the result on its own line.
             if (row.length() <= Texts.WIDTH) {
                 line(row);
             } else if (args.isEmpty()) {

@@ -52,7 +52,8 @@ public final class Replay {
      */
     public List<String> findings(CexFile file, Design buggy, Design reference) {
         Divergence recorded = file.counterexample().divergence();
-        return findings(file, buggy, reference, FailureIdentity.of(recorded).breaking(recorded.broken()));
+        FailureIdentity sameFailure = FailureIdentity.of(recorded).breaking(recorded.broken());
+        return findings(file, buggy, reference, sameFailure);
     }
 
     /**
@@ -72,9 +73,9 @@ public final class Replay {
     }
 
     /**
-     * Whether the steps still give the recorded results and divergence, and pass on the reference design. This is all
-     * that a file of an earlier version can promise. A later one may check more properties, describe the harm in other
-     * words, or need fewer steps.
+     * Whether the steps still give the recorded results and divergence, and pass on the reference design. Nothing more
+     * can be asked of a file that an earlier version of pagetwin has written. A later version may check more
+     * properties, describe the harm in other words, or need fewer steps.
      */
     public boolean reproduces(Counterexample cex, Design buggy, Design reference) {
         Run run = runner.run(cex.bounds(), buggy, cex.compare(), cex.ops());
@@ -94,8 +95,8 @@ public final class Replay {
     }
 
     /**
-     * Whether the file {@link #reproduces}, and the steps after the divergence do the recorded harm. Files written by
-     * this version can promise that.
+     * Whether the file {@link #reproduces}, and the steps after the divergence do the recorded harm. This must hold for
+     * files that the current version of pagetwin has written.
      */
     public boolean reproducesWithHarm(Counterexample cex, Design buggy, Design reference) {
         End recorded = cex.end();
@@ -110,9 +111,10 @@ public final class Replay {
     }
 
     /**
-     * Whether the properties that are violated now match the recorded ones. They do if they include them all. They also
-     * do if only {@link DesignPromise}s were recorded and an invariant is violated now: a promise is reported only if
-     * no invariant is, and a later version may have more invariants.
+     * Whether the properties that are violated now match the recorded properties. Normally every recorded property must
+     * still be violated. There is one exception, for a file that records only {@link DesignPromise}s, the guarantees
+     * that every design must give. A broken promise is reported only if no invariant is violated, and a later version
+     * may have more invariants. So any violated invariant matches that file too.
      */
     static boolean stillBreaks(List<String> recorded, List<String> found) {
         List<String> promises =
@@ -210,12 +212,15 @@ public final class Replay {
         reportIfDifferent(
                 "the number of steps", cex.steps().size(), cex.minimal().steps(), findings);
         if (cex.minimal().claim() == Minimal.Claim.BY_HAND) {
+            // A file that was written by hand need not be minimal.
             return;
         }
         for (int i = 0; i < cex.steps().size(); i++) {
             List<Op> rest = new ArrayList<>(cex.ops());
             rest.remove(i);
-            if (keep.keeps(runner.run(cex.bounds(), design, cex.compare(), rest).divergence())) {
+            Run withoutStep = runner.run(cex.bounds(), design, cex.compare(), rest);
+            boolean stillFails = keep.keeps(withoutStep.divergence());
+            if (stillFails) {
                 findings.add("step " + (i + 1) + " can be dropped");
             }
         }

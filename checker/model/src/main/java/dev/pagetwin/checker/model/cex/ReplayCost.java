@@ -44,7 +44,10 @@ public final class ReplayCost {
 
     /** The number of state elements: PTEs, pages, swap slots, their tags and shmem pages. */
     static long places(Bounds b) {
-        return (long) b.mms() * b.vas() + (long) (b.pages() + b.slots()) * (b.granules() + 1) + b.offsets();
+        long ptes = (long) b.mms() * b.vas();
+        // Each page and slot counts once for itself, and once for each of its tags.
+        long pagesAndSlots = (long) (b.pages() + b.slots()) * (b.granules() + 1);
+        return ptes + pagesAndSlots + b.offsets();
     }
 
     /** The cost of one step and its comparison. */
@@ -73,7 +76,8 @@ public final class ReplayCost {
 
     /** The number of final steps whose states a report shows. */
     public static int stepsWithStates(Counterexample cex) {
-        return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, REPORT_ROWS / rows(cex.bounds())));
+        long statesThatFit = REPORT_ROWS / rows(cex.bounds());
+        return (int) Math.min(cex.steps().size(), Math.max(MIN_STATES, statesThatFit));
     }
 
     /** The number of operation and argument combinations. */

@@ -41,6 +41,7 @@ public final class StepReader {
 
     private static Map<String, Result> results() {
         List<Result> results = new ArrayList<>(List.of(Result.OK));
+        // A value is a single hexadecimal digit.
         for (int value = 0; value <= 0xf; value++) {
             results.add(new Result.Value(value));
         }
@@ -77,6 +78,7 @@ public final class StepReader {
             if (!line.text().startsWith("#")) {
                 throw line.words().next().unexpected("a description: '# ' and a sentence");
             }
+            // The text starts after "# ", or after a bare "#".
             Word text = new Word(line, 0, line.text()).from(line.text().startsWith("# ") ? 2 : 1);
             if (description.isEmpty() && text.text().isBlank()) {
                 throw text.unexpected("a description");
@@ -98,6 +100,7 @@ public final class StepReader {
             if (line.text().equals(Printer.RULE) && !steps.isEmpty()) {
                 return steps;
             }
+            // Convert a step that an older version has written. A changed line means that the step was in an old form.
             Line updated = OldSteps.updated(line);
             Step step = step(updated, steps.size() + 1);
             if (!updated.equals(line)) {
@@ -122,7 +125,7 @@ public final class StepReader {
         if (expected > Texts.STEPS) {
             throw number.unexpected("at most " + Texts.STEPS + " steps");
         }
-        Op op = op(words);
+        Op op = readOp(words);
         Word equals = words.next();
         if (!equals.is("=")) {
             throw equals.unexpected("= and the result");
@@ -145,7 +148,7 @@ public final class StepReader {
         return kind;
     }
 
-    private Op op(Words words) throws CexException {
+    private Op readOp(Words words) throws CexException {
         OpKind kind = kind(words.next());
         List<String> keys = kind.args().stream().map(OpKind.Arg::name).toList();
         List<@Nullable Object> values = new ArrayList<>();
@@ -155,6 +158,7 @@ public final class StepReader {
             values.add(given ? choices(arg).read(words.value(keys, values.size())) : arg.implied());
         }
         Op op = kind.make(values);
+        // An optional last argument describes another access that races with this step.
         return words.hasKey(Raced.ARGUMENT)
                 ? new Raced(op, RaceReader.read(words.value(List.of(Raced.ARGUMENT), 0), bounds))
                 : op;

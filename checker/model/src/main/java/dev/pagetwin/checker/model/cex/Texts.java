@@ -23,7 +23,10 @@ public final class Texts {
     /** The column at which the values of fields begin, from 0. */
     static final int FIELD = 9;
 
-    /** The indentation of a column on its own line: between that of a difference and that of a field value. */
+    /**
+     * The indentation of a difference's value when it has a line of its own. It is deeper than the difference's path,
+     * and less deep than {@link #FIELD}.
+     */
     static final String COLUMN = "    ";
 
     /** The wrapping width, chosen to fit a terminal when quoted twice. Longer words are not split. */
@@ -61,12 +64,15 @@ public final class Texts {
         return text.codePointCount(0, text.length());
     }
 
-    /** Lower-case words and numbers with hyphens between them. */
+    /** Whether this is a valid name: lower-case words and numbers, joined by hyphens. */
     static boolean isName(String text) {
         return text.length() <= NAME && KEBAB.matcher(text).matches();
     }
 
-    /** A name that may have a version in it, as {@code linux-6.12} has, and parameters after it. */
+    /**
+     * Whether this names a design. The name may contain a version, as in {@code linux-6.12}, and parameters may follow
+     * it.
+     */
     static boolean isDesign(String text) {
         String name = DesignParameters.strip(text);
         return name.length() <= NAME
@@ -74,7 +80,7 @@ public final class Texts {
                 && (name.equals(text) || DesignParameters.isList(DesignParameters.in(text)));
     }
 
-    /** The name of an invariant or monitor. */
+    /** Whether this can be the name of a checked property, such as {@code NoLostTags}. */
     static boolean isProperty(String text) {
         return PROPERTY.matcher(text).matches();
     }
@@ -93,7 +99,7 @@ public final class Texts {
                 };
     }
 
-    /** Free text: visible, not empty, no space at either end, one between two words. */
+    /** Whether this is valid free text. It must be visible and not empty, with no outer or double spaces. */
     static boolean isText(String text, int longest) {
         return isDescription(text, longest) && !text.isEmpty() && text.charAt(0) != ' ' && !text.contains("  ");
     }
@@ -176,18 +182,19 @@ public final class Texts {
 
     /** Sanitises and truncates a divergence's text for the file format. */
     public static Divergence clean(Divergence divergence) {
+        // If the differing tags would be lost in a long list of equal tags, use the brief form of the difference.
         List<Difference> differences = divergence.differences().stream()
                 .map(difference -> difference.hidesAmongEqualTags() ? difference.brief() : difference)
                 .map(difference -> new Difference(
-                        column(difference.path(), PATH),
-                        column(difference.spec(), SIDE),
-                        column(difference.impl(), SIDE)))
+                        cleanColumn(difference.path(), PATH),
+                        cleanColumn(difference.spec(), SIDE),
+                        cleanColumn(difference.impl(), SIDE)))
                 .toList();
         return new Divergence(divergence.failure(), divergence.step(), differences, List.copyOf(divergence.broken()));
     }
 
     /** Sanitises a column. Truncated text ends with its length and hash, to stay distinguishable. */
-    private static String column(String text, int longest) {
+    private static String cleanColumn(String text, int longest) {
         String ascii =
                 text.replaceAll("[^\\x20-\\x7e]", "?").replaceAll(" +", " ").strip();
         String whole = ascii.isEmpty() ? "empty" : ascii;

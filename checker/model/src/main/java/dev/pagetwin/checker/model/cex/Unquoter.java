@@ -11,10 +11,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>Finds the first line, such as {@code > cex 2}. What precedes "cex" is the quote prefix.
- *   <li>Collects the following lines that have this prefix, without it, up to the third {@code ---}. Lines that lack
- *       the prefix are inline replies, and are skipped.
- *   <li>Indents each line that a mail program has broken off a longer one, so that the parser joins the two again. Such
- *       a line does not begin as the format requires at that point.
+ *   <li>Collects the following lines that have this prefix, and strips the prefix, up to the third {@code ---}. Lines
+ *       that lack the prefix are inline replies, and are skipped.
+ *   <li>Repairs lines that a mail program has wrapped. The second half of a wrapped line does not begin with the
+ *       expected field name or step number. It gets indented, so that the parser joins it to the first half.
  * </ol>
  */
 final class Unquoter {
@@ -77,6 +77,7 @@ final class Unquoter {
         }
         String rest = text.stripLeading();
         String prefix = startsLogicalLine(text) ? "" : continuationPrefix(rest);
+        // A row's last number converts its columns to columns of the email, for error messages.
         rows.add(
                 prefix.isEmpty()
                         ? new Lines.Row(text, number, from)
@@ -98,8 +99,8 @@ final class Unquoter {
     }
 
     /**
-     * Whether the text is a line as the printer wrote it, not the rest of a rewrapped one. Counts the step or field
-     * that it begins.
+     * Whether the text starts a line as the printer wrote it, and is not the rest of a wrapped line. If the text starts
+     * a step or field, this also advances to the next step or field.
      */
     private boolean startsLogicalLine(String text) {
         boolean isIndented = text.startsWith(section == FOOTER_SECTION ? "  " : Texts.COLUMN);

@@ -28,12 +28,12 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Runs the random search of a {@link RandomCheck} for its budget of steps or time.
  *
  * <ol>
- *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as one that the
- *       user's baseline accepts, is only noted.
- *   <li>If there was no failure and the coverage still has a gap, it goes on past the budget, in extensions of a fixed
- *       length.
- *   <li>If the failure is only a difference of states, it searches a little longer for one that breaks a named property
- *       or crashes, because that makes a clearer report.
+ *   <li>It searches until the budget is spent or a new failure appears. A <em>known</em> failure, such as a failure
+ *       that the user's baseline file accepts, is only noted.
+ *   <li>If there was no failure and the coverage still has a <em>gap</em> (an operation that never ran, or a condition
+ *       that was never met), it goes on past the budget, in extensions of a fixed length.
+ *   <li>If the failure is only a difference of states, it searches a little longer for a failure that breaks a named
+ *       property or crashes, because that makes a clearer report.
  * </ol>
  */
 final class BudgetedSearch {
@@ -70,7 +70,7 @@ final class BudgetedSearch {
      *
      * @param search the search to run, which follows {@code schedule}
      * @param testsGivenDesign whether a given design is tested. Its choices can make some operations unreachable, so
-     *     those are not demanded of the coverage
+     *     the coverage need not include those operations
      * @param isKnown selects the failures that the search continues past
      */
     BudgetedSearch(
@@ -93,15 +93,16 @@ final class BudgetedSearch {
         // The search passes each failure that it skips to this listener.
         search.onUnwanted(this::addKnown);
         Limit budget = time == null ? Limit.ofSteps(budgetSteps) : Limit.ofTime(time);
-        RandomSearch.Found found = search(budget, this::isNew);
+        RandomSearch.Found found = continueSearch(budget, this::isNew);
         while (found == null && needsExtension()) {
             found = extend();
         }
         if (found != null && !hasClearCause(found)) {
-            // The failures that this search skips may be new ones, so they must not be recorded as known.
+            // This search also skips new failures that have no clear cause. So stop recording skipped failures as
+            // known.
             search.onUnwanted(failure -> {});
             RandomSearch.Found clearer =
-                    search(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
+                    continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), other -> hasClearCause(other) && isNew(other));
             if (clearer != null) {
                 return clearer;
             }
@@ -111,7 +112,7 @@ final class BudgetedSearch {
     }
 
     /** Continues the search up to a limit. Returns the first failure that is wanted, or null. */
-    private RandomSearch.@Nullable Found search(Limit limit, Predicate<RandomSearch.Found> wanted) {
+    private RandomSearch.@Nullable Found continueSearch(Limit limit, Predicate<RandomSearch.Found> wanted) {
         try {
             return search.run(context.seed(), limit.or(context.stop()), progress(), wanted);
         } catch (UncheckedIOException e) {
@@ -165,7 +166,7 @@ final class BudgetedSearch {
                         preset.isTiny() && !Collections.disjoint(CheckReport.operationsOf(preset.name()), missing))
                 .toList();
         if (presets.isEmpty()) {
-            return search(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
+            return continueSearch(Limit.ofSteps(STEPS_PER_EXTENSION), this::isNew);
         }
         RandomSearch directed = new RandomSearch(schedule.onlyFromBootIn(presets), BatchWorkers.threads(1));
         directed.onUnwanted(this::addKnown);
@@ -175,6 +176,7 @@ final class BudgetedSearch {
                 Limit.ofSteps(STEPS_PER_EXTENSION).or(context.stop()),
                 progress(),
                 this::isNew);
+        // Merge the extension's coverage into the main search.
         search.add(directed);
         return found;
     }
@@ -184,7 +186,7 @@ final class BudgetedSearch {
         return !found.divergence().broken().isEmpty() || found.divergence().failure() == FailureClass.CRASH;
     }
 
-    /** Whether a failure is to be reported. Any thread may ask. */
+    /** Whether a failure is to be reported. This method is thread-safe. */
     boolean isNew(RandomSearch.Found found) {
         return !isKnown.test(found);
     }

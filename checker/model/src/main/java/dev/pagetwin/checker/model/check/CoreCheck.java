@@ -29,15 +29,17 @@ import java.util.Locale;
  * <ol>
  *   <li>It visits every state of each core, and checks the core's invariants.
  *   <li>It <em>ties</em> each core to the running code: in a few presets (small machine configurations), every
- *       transition of the real model must be explained by steps of the core.
+ *       transition of the real model must be explained by steps of the core. A {@link TieModel} is that check for one
+ *       preset.
  * </ol>
  */
 public final class CoreCheck {
-    /** Small presets that together take every step of the core for swap. The tests have the others. */
+    /** Small presets that together take every step of the swap core. The JUnit tests search further presets. */
     public static final List<String> SWAP_PRESETS =
             List.of("swap+zap", "swap+mremap+swapoff", "swap+mprotect+swapoff", "swap+fork+zap");
 
-    // Each of the other two ties gets one tiny preset, which does not take every step.
+    // The contpte core and the tag storage core are each checked in one tiny preset, which does not take all their
+    // steps.
     private static final String CONTPTE_PRESET = "contpte+zap";
     private static final String STORAGE_PRESET = "tiny-storage-alloc";
 
@@ -53,7 +55,7 @@ public final class CoreCheck {
         return ties;
     }
 
-    /** Runs the searches, and stops at the first that does not pass. */
+    /** Runs the searches, and stops at the first search that does not pass. */
     static CoreReport run(int threads, RunContext context) {
         List<SizedCore> cores = CoreSizes.all();
         List<TieModel> ties = ties();
@@ -65,7 +67,8 @@ public final class CoreCheck {
             CoreExplorer.Outcome outcome = CoreExplorer.explore(core, context.stop());
             searches.add(evidence(core, outcome));
             if (!outcome.exhausted()) {
-                return new CoreReport("", searches);
+                // The search has failed, or was interrupted before it had visited every state.
+                return new CoreReport(/* summary= */ "", searches);
             }
             states += outcome.states();
         }
@@ -76,7 +79,7 @@ public final class CoreCheck {
             SearchResult result = new Search(model, options).run();
             searches.add(evidence(model, result));
             if (result.status() != SearchResult.Status.EXHAUSTED) {
-                return new CoreReport("", searches);
+                return new CoreReport(/* summary= */ "", searches);
             }
             transitions += result.transitions();
         }
@@ -106,11 +109,12 @@ public final class CoreCheck {
     public static CoreSearch evidence(TieModel model, SearchResult result) {
         SearchResult.Violation violation = result.violation();
         if (violation == null) {
+            // The reason says why the search has stopped early. It is null if every state was visited.
             String reason = result.reason();
             String message = reason == null
                     ? Phrases.count(result.distinct(), "state")
                     : model.name() + " was not exhausted: " + reason;
-            return new CoreSearch(model.name(), message, List.of(), reason == null);
+            return new CoreSearch(model.name(), message, List.of(), /* exhausted= */ reason == null);
         }
         return failure(
                 model.name(),

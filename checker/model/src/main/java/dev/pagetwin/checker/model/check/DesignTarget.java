@@ -59,15 +59,17 @@ public record DesignTarget(
         if (subject == null) {
             throw new BadInput(cexFile.name() + ": " + unknown(cex));
         }
+        // This throws BadInput if the machine is too large for an exhaustive search.
         CexFiles.check(cexFile, exhaustive != null ? ReplayCost.tooManyOperations(cex) : null);
         Shrinking shrinking = new Shrinking(file, cexFile, context);
         Divergence found =
                 Run.of(cex.bounds(), subject, cex.compare(), cex.ops()).divergence();
         Divergence recorded = cex.divergence();
-        // Only the first broken property must be the same. Since the file was written, its steps may have come to
-        // break further ones.
+        // Only the first broken property must be the same. A newer version of pagetwin may find that the same steps
+        // break further properties.
         List<String> firstBroken = recorded.broken().stream().limit(1).toList();
-        if (!new FailureIdentity(recorded.failure(), firstBroken).keeps(found)) {
+        boolean reproduces = new FailureIdentity(recorded.failure(), firstBroken).keeps(found);
+        if (!reproduces) {
             return shrinking.doesNotReproduce(found);
         }
         Explorer explorer = exhaustive;
@@ -75,17 +77,19 @@ public record DesignTarget(
                 ? Hunt.shrunk(cex, subject, context.stop())
                 : explorer.shortest(cexFile, subject, context);
         if (shrunk == null) {
+            // A limit has ended the exhaustive search.
             return shrinking.notProven();
         }
         if (!shrunk.steps().equals(cex.steps())) {
-            // Other steps may have another effect on the user.
+            // The steps have changed, so the recorded harm (the effect that a program sees) may no longer be right.
             shrunk = Hunt.withRecomputedHarm(shrunk, cex, subject, context.stop());
         }
         return shrinking.write(shrunk, /* proven= */ explorer != null);
     }
 
     /**
-     * The given design, else the one that the file names; null if that is unknown.
+     * Returns the given design or, if that is null, the design that the file names. Returns null if the file names an
+     * unknown design.
      *
      * @throws BadInput if a design is given for a seeded bug's counterexample
      */

@@ -57,12 +57,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param design the scheme for managing memory tags that is under test
  * @param compare what is compared after each step
  * @param wanted the seeded (deliberately planted) bug to look for, or null for any divergence
- * @param presets the names of the presets; empty for all that can be exhausted, or for that of the wanted bug
+ * @param presets the names of the presets; if empty, the wanted bug's preset is searched or, without such a bug, all
+ *     presets that are small enough
  * @param specOnly whether to search the specification alone, without the design
  * @param symmetry whether to treat states as one if they differ only in the numbering of processes, pages or slots.
  *     Ignored if the design is not known to allow that
  * @param depth the maximum number of steps
- * @param maxStates the number of states of a preset beyond which no further level is expanded
+ * @param maxStates the limit on states. Once a search has found more, it starts no further level of depth
  * @param table the file for the table of results, or null
  */
 public record ExhaustiveCheck(
@@ -133,6 +134,7 @@ public record ExhaustiveCheck(
         };
         List<ExplorationResult> rows = searchEach(questions, searcher, tableFile, context);
         ExplorationResult lastRow = rows.get(rows.size() - 1);
+        // failing() gives the steps that lead to a failure, or null if the search has found none.
         boolean failed = lastRow.failing() != null;
         List<String> notSearched = failed ? List.of() : presetNamesFrom(rows.size(), questions);
         List<String> notes = notes(questions, rows, failed);
@@ -219,6 +221,7 @@ public record ExhaustiveCheck(
                 .add(Heading.NOTE, tableNotes)
                 .add(Heading.NOT_TESTED, Scope.LINUX)
                 .add(Heading.NOT_TESTED, "larger machines, and other combinations of features")
+                // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(
                         Heading.NOT_TESTED,
@@ -246,8 +249,9 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Names the special situations that widened presets have reached. Such a preset is a larger variant of another,
-     * made to reach one situation, and its sizes alone do not show that.
+     * Names the special situations that widened presets have reached. A widened preset is a larger variant of another
+     * preset, made to reach one rare situation. The report names that situation, since the sizes alone would not show
+     * it.
      */
     private static String describeSituationsReached(List<ExplorationResult> rows) {
         Set<String> goals = new TreeSet<>();
@@ -265,15 +269,15 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * Runs the searches as one part of a JUnit suite that also has a random search. Two things are left to that search:
-     * the design's {@code @Sometimes} conditions, which may need other presets, and any design whose states are
-     * infinite or cannot be copied. For such a design, this part is skipped.
+     * Runs the searches as one part of a JUnit suite that also has a random search. The design's {@code @Sometimes}
+     * conditions are left to the random search, since they may need other presets. If the design has infinitely many
+     * states, or its state cannot be copied, this part is skipped.
      */
     public RunResult runBesideSearch(FailureWriter writer, RunContext context) {
         List<Question> questions;
         try {
-            // "Trusting" skips the invariants where they would only test the specification. That loses the counts of
-            // their preconditions, which a test does not print.
+            // A "trusting" search is faster. It skips the invariants wherever they would only test the specification.
+            // It then cannot count how often their preconditions held, but a JUnit test does not print those counts.
             questions = questions().stream()
                     .map(question -> question.trusting(true))
                     .toList();
@@ -295,11 +299,11 @@ public record ExhaustiveCheck(
         List<TestResult> tests = result.tests().stream()
                 .filter(test -> !test.name().equals(ExploreReport.SOMETIMES))
                 .toList();
-        // A test prints only the conclusion, so that names the rules that need review.
+        // A test prints only the conclusion, so the conclusion must also name the rules that need review.
         List<String> parts = new ArrayList<>();
         parts.add(result.verdict() == Verdict.PASS ? result.conclusion() : new RunResult(tests, List.of()).counts());
         parts.addAll(DesignCoverage.needingReview(searched.rulesForReview()));
-        return new RunResult(tests, List.of(), String.join("; ", parts), null, null);
+        return new RunResult(tests, List.of(), String.join("; ", parts), /* json= */ null, /* html= */ null);
     }
 
     /** The names of the presets from the index {@code first} on. */
@@ -310,7 +314,7 @@ public record ExhaustiveCheck(
                 .toList();
     }
 
-    /** The presets that the user has named, or else the default ones. */
+    /** The presets that the user has named, or else the default presets. */
     private List<Preset> selectedPresets() {
         if (presets.isEmpty()) {
             return wanted == null ? Presets.exhaustible() : List.of(Presets.get(wanted.preset()));
@@ -346,10 +350,12 @@ public record ExhaustiveCheck(
     }
 
     /**
-     * The seeded bug whose failure alone ends the search, or null if any failure does.
+     * Returns the seeded bug if the search should stop only at that bug's failure. Returns null if it should stop at
+     * any failure.
      *
      * <p>A search for a seeded bug normally ignores other failures. The exception is a bug that is recorded as a wrong
-     * result of a step. Such a bug first shows as a differing state, and the search does not go past such a state.
+     * result of a step. That bug first shows as a difference of states. The search never goes past a difference, so it
+     * could not reach the wrong result.
      */
     private @Nullable SeededBug onlyBugToReport() {
         return wanted == null || wanted.compare() == Compare.RESULTS ? null : wanted;
@@ -412,7 +418,7 @@ public record ExhaustiveCheck(
                 : List.of("symmetry is off where the numbers of frames matter: " + Phrases.first(3, withoutSymmetry));
     }
 
-    /** The counterexample of the last search, or null if that has passed or has searched the specification alone. */
+    /** The counterexample of the last search, or null if that search has passed or had no design. */
     private static @Nullable Counterexample counterexample(ExplorationResult last, @Nullable SeededBug wanted) {
         List<Op> failing = last.failing();
         Design design = last.question().design();

@@ -45,6 +45,7 @@ public record Explorer(Options options) {
         try {
             design.boot(preset.bounds()).snapshot();
         } catch (RuntimeException | LinkageError e) {
+            // If the cause is a limit of pagetwin, pass that on. Anything else is a fault of the design.
             Unsupported.rethrow(e);
             throw new BadInput("design " + design.name() + ": does not boot or save its state in " + preset.name()
                     + ", " + Thrown.describe(e));
@@ -96,7 +97,7 @@ public record Explorer(Options options) {
 
     /** Reports the progress of a search. */
     public static void show(String name, SearchProgress progress, Progress reporter) {
-        // The estimate of the states left is negative while there is none.
+        // The estimate of the states left is negative until the search can make an estimate.
         String left = progress.left() < 0 ? "" : String.format(Locale.ROOT, ", about %,d left", progress.left());
         String status = String.format(
                 Locale.ROOT,
@@ -124,6 +125,7 @@ public record Explorer(Options options) {
         if (cex.ops().stream().anyMatch(Raced::hasLockRace)) {
             throw new BadInput(file.name() + ": has race=lock, which --exhaustive does not search");
         }
+        // The proof is a breadth-first search for the same failure in fewer steps.
         Proof proof = new Proof(cex, design);
         Question question = proof.question(design.origin().allowsSymmetryInProofs());
         checkSaves(design, question.preset());

@@ -26,9 +26,14 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
-/** Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new ones. */
+/**
+ * Turns failures into the {@link TestResult}s that the user sees, and writes the counterexample files of new failures.
+ */
 public final class Failures {
-    /** The end of a sentence which explains the steps that pagetwin appends to those of the user's file or test. */
+    /**
+     * pagetwin appends cleanup steps to the steps of a user's file or test. This text ends a sentence that explains
+     * them.
+     */
     static final String CLEANUP = "the cleanup, which finishes all calls, reads every page back and frees it.";
 
     private Failures() {}
@@ -52,6 +57,7 @@ public final class Failures {
      * The result for a replayed file on which the design has failed.
      *
      * @param failure the steps as the design ran them, which may include steps of the cleanup after the file's own
+     *     steps
      */
     static TestResult replayed(CexFile file, Counterexample failure, Divergence divergence, Design design) {
         RecordedRun recording = RecordedRun.of(failure, design);
@@ -89,6 +95,7 @@ public final class Failures {
      * @param origin lines on how the failure was found
      */
     private static TestResult write(Counterexample cex, Design design, List<String> origin, RunContext context) {
+        // Run the steps once more, so that the user sees what the design prints.
         Run.showOutput(cex.bounds(), design, cex.compare(), cex.ops());
         RecordedRun run = RecordedRun.of(cex, design);
         List<String> designNotes = design.failureNotes(cex.bounds(), cex.compare(), cex.ops());
@@ -110,7 +117,8 @@ public final class Failures {
                 .withAdvice(designNotes)
                 .html());
 
-        if (!context.tryWrite(() -> CexFiles.write(file, cex))) {
+        boolean isWritten = context.tryWrite(() -> CexFiles.write(file, cex));
+        if (!isWritten) {
             return test.withDetail(evidenceAndSteps + String.join("\n", notes) + "\n" + Counterexamples.print(cex));
         }
         return test.withDetail(evidenceAndSteps + String.join("\n", notesAndAdvice))

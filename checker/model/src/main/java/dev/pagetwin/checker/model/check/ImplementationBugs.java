@@ -39,21 +39,22 @@ public final class ImplementationBugs {
 
     private ImplementationBugs() {}
 
-    /** Runs a check, and returns its results or that one failure. */
+    /** Runs a check, and returns its results. If it throws one of the two exceptions, returns that failure instead. */
     public static RunResult reportedBy(Supplier<RunResult> check, FailureWriter writer, RunContext context) {
         try {
             try {
                 return check.get();
             } catch (ReferenceBug bug) {
                 // Shrinking may itself throw an UnshrunkFailure, hence the outer try.
-                return shrunk(bug, writer, context);
+                return shrinkAndReport(bug, writer, context);
             }
         } catch (UnshrunkFailure failure) {
             return unshrunk(failure, context);
         }
     }
 
-    private static RunResult shrunk(ReferenceBug bug, FailureWriter writer, RunContext context) {
+    private static RunResult shrinkAndReport(ReferenceBug bug, FailureWriter writer, RunContext context) {
+        // The shrinker needs a preset. Make one with the failure's bounds, in which no operation is disabled.
         Preset preset = new Preset(PRESET, "the bounds of a failure", bug.bounds(), Preset.MORE, Set.of());
         RandomSearch.Found found =
                 new RandomSearch.Found(preset, bug.run().ops(), bug.run().failure());
@@ -74,9 +75,9 @@ public final class ImplementationBugs {
                         failure.bounds(),
                         failure.compare(),
                         run,
-                        new Minimal(run.ops().size(), null, Minimal.Claim.UNFINISHED),
+                        new Minimal(run.ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED),
                         "seed " + context.seed())
-                .withDescription(List.of(reason), "")
+                .withDescription(List.of(reason), /* newWhy= */ "")
                 .namedBySteps();
         Path file = context.out().resolve(cex.id() + Counterexamples.EXTENSION);
         List<String> lines = new ArrayList<>(List.of(
@@ -96,6 +97,6 @@ public final class ImplementationBugs {
     private static RunResult resultOf(TestResult failure, Counterexample cex) {
         String conclusion = cex.design() + " " + cex.divergence().brief() + " in "
                 + Phrases.count(cex.steps().size(), "step") + "; see " + cex.id() + Counterexamples.EXTENSION;
-        return new RunResult(List.of(failure), List.of("the check ended at this failure"), conclusion, null, null);
+        return new RunResult(List.of(failure), List.of("the check ended at this failure"), conclusion, /* json= */ null, /* html= */ null);
     }
 }

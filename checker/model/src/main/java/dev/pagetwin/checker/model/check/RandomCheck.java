@@ -53,7 +53,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The command {@code check} for a design, a scheme for managing memory tags, that runs in this process. A <i>seeded
- * bug</i> is one that we have planted in the reference implementation, to see that the checker finds it. The stages
+ * bug</i> is a bug that we have planted in the reference implementation, to see that the checker finds it. The stages
  * are:
  *
  * <ol>
@@ -112,7 +112,7 @@ public final class RandomCheck {
             @Nullable Path counterexamples,
             boolean verbose,
             @Nullable Remote remote) {
-        public static final Settings DEFAULT = new Settings(List.of(), null, /* verbose= */ false, null);
+        public static final Settings DEFAULT = new Settings(List.of(), /* counterexamples= */ null, /* verbose= */ false, /* remote= */ null);
     }
 
     RandomCheck(@Nullable Design userDesign, Compare compare, Settings settings, RunContext context) {
@@ -140,8 +140,8 @@ public final class RandomCheck {
     }
 
     /**
-     * Keeps the summary of a PASS short enough for the lines that the caller will add. Their number is asked for at the
-     * end.
+     * Keeps the summary of a PASS short enough for the lines that the caller will add. {@code lines} gives their
+     * number, and is called when the check ends.
      */
     public void leaveRoomFor(IntSupplier lines) {
         linesOfCaller = lines;
@@ -160,8 +160,8 @@ public final class RandomCheck {
             if (!hangsOnOneOfSeveralThreads) {
                 throw failure;
             }
-            // Which of several threads gets stuck first is a matter of chance. Run again on one, so that the report is
-            // the same each time.
+            // Which of several threads gets stuck first is a matter of chance. Run again on a single thread, so that
+            // the report is the same each time.
             return new RandomCheck(userDesign, compare, settings, context.withThreads(1), isKnown).run();
         }
     }
@@ -182,7 +182,7 @@ public final class RandomCheck {
         RandomSearch.Found found = budgeted.run();
         CheckReport.Failure failure = null;
         if (found != null) {
-            // If the shrunk counterexample is still long, this searches again for a shorter one.
+            // If the shrunk counterexample is still long, this searches again for a shorter counterexample.
             failure = shrink(
                     design,
                     compare,
@@ -227,7 +227,7 @@ public final class RandomCheck {
         return result(report, summary(report, selectedPresets, schedule.leftOut(search.runs())), budgeted.throughput());
     }
 
-    /** Runs the {@link CoreCheck}, unless the user has interrupted the check or asked for a short one. */
+    /** Runs the {@link CoreCheck}, unless the user has interrupted the check or asked for a short check. */
     private CoreReport checkCore(BudgetedSearch search) {
         if (context.stop().requested()) {
             return CoreReport.NONE;
@@ -267,10 +267,12 @@ public final class RandomCheck {
         }
         scope.add(Heading.REVIEW, DesignCoverage.needingReview(report.coverage().forReview()))
                 .add(Heading.NOTE, otherChoices(report.coverage()))
+                // Reservations are the parts of the design that were not checked.
                 .add(Heading.NOT_TESTED, design.reservations())
                 .add(Heading.NOT_TESTED, leftOut)
                 .add(Heading.NOT_TESTED, DesignCoverage.inapplicable(inapplicable))
                 .add(Heading.COVERAGE, design.probe().coverageNotes());
+        // Leave room for the conclusion, and for the caller's lines.
         int otherLines = 1 + linesOfCaller.getAsInt();
         return scope.linesAbove(report.conclusion(), otherLines, "--verbose");
     }
@@ -289,7 +291,7 @@ public final class RandomCheck {
                 last -> RunPages.of(report, links, throughput).html(last));
     }
 
-    /** Replays the user's files. Without a design, the committed ones must reproduce their seeded bugs. */
+    /** Replays the user's files. Without a design, the project's own files must reproduce their seeded bugs. */
     private Replays replayFiles() {
         Path directory = settings.counterexamples();
         if (directory == null && userDesign == null) {
@@ -308,8 +310,8 @@ public final class RandomCheck {
     }
 
     /**
-     * Adds to the counts of replayed files the recorded runs of pagetwin's seeded (deliberately planted) bugs. The
-     * search begins by replaying those on the design.
+     * The random search begins by replaying, on the design, the recorded runs of pagetwin's seeded bugs. This adds
+     * those runs to the counts of replayed files.
      */
     private Replayed withBugRuns(Replayed files, RunSchedule schedule, RandomSearch search) {
         // The replays come first in the schedule, and a short search may not get through all of them.
@@ -325,14 +327,14 @@ public final class RandomCheck {
         }
         return new Replayed(
                 files.files() + replayed,
-                files.held() + passed,
+                /* held= */ files.held() + passed,
                 files.findings(),
                 files.bugs(),
                 /* onTarget= */ true,
                 skips);
     }
 
-    /** The workers that run the random tests: those of the cluster if there is one, and else threads. */
+    /** The workers that run the random tests: the cluster's workers if there is a cluster, and else local threads. */
     private BatchWorkers workers() {
         Remote remote = settings.remote();
         if (remote != null) {
@@ -346,7 +348,10 @@ public final class RandomCheck {
                 context.threads(), Runtime.getRuntime().availableProcessors());
     }
 
-    /** Shrinks the suite's failure, on the reference if that fails too. Returns null if the suite has passed. */
+    /**
+     * Shrinks the suite's failure. If the same steps also fail on the reference implementation, they are shrunk there.
+     * Returns null if the suite has passed.
+     */
     private CheckReport.@Nullable Failure shrinkSuiteFailure(SuiteCheck suite) {
         PlannedRun planned = suite.failed();
         RandomSearch.Found found = suite.found();

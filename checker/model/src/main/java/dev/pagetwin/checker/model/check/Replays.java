@@ -41,8 +41,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ul>
  *   <li>With a <em>target</em>, which is the user's design, every file runs on that design, and is expected to pass.
- *   <li>Without one, each file runs on the design that it names. If it names a seeded (deliberately planted) bug, it is
- *       expected to fail as recorded.
+ *   <li>Without a target, each file runs on the design that it names. If it names a seeded (deliberately planted) bug,
+ *       it is expected to fail as recorded.
  * </ul>
  */
 public final class Replays {
@@ -119,7 +119,7 @@ public final class Replays {
      */
     private TestResult replayOnItsOwnDesign(CexFile file) {
         Counterexample cex = file.counterexample();
-        Design design = DesignTarget.designOf(cex, null);
+        Design design = DesignTarget.designOf(cex, /* given= */ null);
         if (design == null) {
             throw new BadInput(file.name() + ": " + DesignTarget.unknown(cex));
         }
@@ -139,7 +139,7 @@ public final class Replays {
         Counterexample cex = file.counterexample();
         Design reference = Designs.reference();
         // The steps were not shrunk for the reference, so the counterexample does not claim to be the shortest.
-        Minimal unshrunk = new Minimal(bug.run().ops().size(), null, Minimal.Claim.UNFINISHED);
+        Minimal unshrunk = new Minimal(bug.run().ops().size(), /* from= */ null, Minimal.Claim.UNFINISHED);
         Counterexample failure = Counterexample.found(
                 cex.id(),
                 reference.name(),
@@ -174,6 +174,7 @@ public final class Replays {
 
     /** Runs a file's steps on a design. They pass if the design agrees with the specification. */
     private TestResult replayOnDesign(CexFile file, Design design, Compare comparison) {
+        // These two calls throw BadInput if the file is too long, or was made for other parameters of the design.
         CexFiles.check(file, ReplayCost.tooLongToRun(file.counterexample()));
         DesignField.requireSameParameters(file.counterexample(), design);
         TargetReplay result = TargetReplay.of(file.counterexample(), design, comparison);
@@ -228,6 +229,6 @@ public final class Replays {
         if (target == null) {
             SeededBugs.ALL.forEach(bug -> bugs.put(bug.id(), reproduced.contains(bug.id())));
         }
-        return new Replayed(testsRun, testsRun - problems.size(), problems, bugs, target != null, skips);
+        return new Replayed(testsRun, testsRun - problems.size(), problems, bugs, /* onTarget= */ target != null, skips);
     }
 }

@@ -95,6 +95,7 @@ public final class StepFileRunner {
         }
         String steps = transcript.close();
         List<Op> ownSteps = List.copyOf(run.ops());
+        // The notes start with the lines whose calls have returned an error.
         List<String> notes = new ArrayList<>(lines.failed());
         List<String> unfinished = Finishing.unfinished(run.machine());
         if (!unfinished.isEmpty()) {
@@ -106,6 +107,7 @@ public final class StepFileRunner {
         if (ownSteps.stream().anyMatch(op -> storesTag(op, staleTag))) {
             notes.add("tag " + staleTag + " can hide a stale tag, since unused frames hold it too");
         }
+        // The cleanup finishes all calls, reads every page back and frees it, which can reveal a failure.
         Cleanup.end(run);
         if (run.hasFailed()) {
             return shrinkAndWrite(path, run, Wrap.words("", "The steps of " + path + " fail in " + Failures.CLEANUP));
@@ -125,6 +127,7 @@ public final class StepFileRunner {
     /** Shrinks a failed run, and writes its counterexample. */
     private TestResult shrinkAndWrite(Path path, LiveRun run, List<String> notes) {
         Run failed = run.replayFailure(design);
+        // The shrinker (Hunt) needs a preset. Make one with this file's machine, in which no operation is disabled.
         Preset preset = new Preset(
                 String.valueOf(path.getFileName()),
                 path.toString(),

@@ -28,7 +28,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
      * The result of one planned run.
      *
      * @param hasRun false if an interrupt came first
-     * @param isNew whether the run has failed, and the failure is not a known one
+     * @param isNew whether the run has failed, and the failure is not already known
      */
     private record Outcome(boolean hasRun, RandomSearch.@Nullable Found failure, boolean isNew) {}
 
@@ -54,6 +54,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
             List<PlannedRun> planned = plans.get(parts.indexOf(part)).get();
             List<PlannedRun> runs = spread(planned, search.shareOfDefault());
             int done = 0;
+            // Run in parallel, and start no further run after a new failure.
             List<Supplier<Outcome>> results = WorkerPool.inOrder(
                     threads, runs.size(), index -> execute(runs.get(index), search, context.stop()), Outcome::isNew);
             for (Supplier<Outcome> result : results) {
@@ -71,7 +72,7 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
             summary.add(subject(part) + " (" + (done < planned.size() ? done + " of " : "")
                     + Phrases.count(planned.size(), "run") + ")");
         }
-        return new SuiteCheck(summary.toString(), null, null);
+        return new SuiteCheck(summary.toString(), /* failed= */ null, /* found= */ null);
     }
 
     /** Picks evenly spaced runs. {@code share} is the fraction to pick, from 0 to 1. */
@@ -84,10 +85,10 @@ record SuiteCheck(String summary, @Nullable PlannedRun failed, RandomSearch.@Nul
 
     private static Outcome execute(PlannedRun run, BudgetedSearch search, Stop stop) {
         if (stop.requested()) {
-            return new Outcome(/* hasRun= */ false, null, /* isNew= */ false);
+            return new Outcome(/* hasRun= */ false, /* failure= */ null, /* isNew= */ false);
         }
         RandomSearch.Found failure = run.execute();
-        return new Outcome(/* hasRun= */ true, failure, failure != null && search.isNew(failure));
+        return new Outcome(/* hasRun= */ true, failure, /* isNew= */ failure != null && search.isNew(failure));
     }
 
     /** What a part tests, for a reader who has not seen the implementation. */

@@ -44,6 +44,7 @@ final class TableFile {
     /** The JSON form of a finished search, with the memory and the time that it took. */
     private record Saved(SearchResult outcome, long bytes, long nanos) {}
 
+    /** @param strict whether every operation that a preset enables must have run */
     TableFile(Path file, Design design, boolean strict) {
         this.file = file;
         this.directory = Path.of(file + ".unfinished");
@@ -52,8 +53,8 @@ final class TableFile {
     }
 
     /**
-     * A digest of pagetwin's code and the design's, or null if results of this design cannot be reused. That is so for
-     * C files, whose report says which lines ran: a saved result does not know that.
+     * A digest of pagetwin's code and the design's, or null if results of this design cannot be reused. The results for
+     * C files cannot be reused: their report says which lines ran, and a saved result does not record that.
      */
     private static @Nullable String digestOf(Design design) {
         List<Path> pagetwin = ClassFiles.placesOf(Machine.class, Kernel.class, TableFile.class);
@@ -90,7 +91,7 @@ final class TableFile {
         if (saved == null) {
             return null;
         }
-        ExplorationResult row = new ExplorationResult(question, saved.outcome(), null, saved.bytes(), saved.nanos());
+        ExplorationResult row = new ExplorationResult(question, saved.outcome(), /* failing= */ null, saved.bytes(), saved.nanos());
         table.add(row);
         reused++;
         return row;
@@ -109,7 +110,7 @@ final class TableFile {
     /**
      * Adds a new row, and writes the table.
      *
-     * @param left the presets that come after it
+     * @param left the presets that have yet to be searched
      * @throws BadInput if a file cannot be written
      */
     void add(ExplorationResult row, List<String> left) {
@@ -125,8 +126,8 @@ final class TableFile {
     }
 
     /**
-     * Writes the table for the last time. Unless the search was interrupted, the next one starts from the first row
-     * again.
+     * Writes the table for the last time. Unless the search was interrupted, the saved results are deleted, so the next
+     * command starts from the first row again.
      *
      * @throws BadInput if a file cannot be written
      */

@@ -34,8 +34,8 @@ public final class DesignPresets {
     private DesignPresets() {}
 
     /**
-     * The preset, changed to save and zero tags at the moments at which the design does. The reference implementation
-     * supports every such setting, so its presets stay as they are.
+     * Returns the preset with the design's own settings for when tags are saved and zeroed. The reference
+     * implementation supports every such setting, so its presets stay as they are.
      */
     public static Preset fitting(Preset preset, Design design) {
         return preset.withBounds(
@@ -49,7 +49,7 @@ public final class DesignPresets {
      */
     public static List<Preset> applying(List<Preset> presets, Design design) {
         List<Preset> applying = presets.stream()
-                .filter(preset -> design.skipReason(preset.bounds()) == null)
+                .filter(preset -> appliesTo(preset, design))
                 .toList();
         if (applying.isEmpty()) {
             throw new BadInput(
@@ -59,7 +59,8 @@ public final class DesignPresets {
     }
 
     /**
-     * One line for each reason to skip presets, and one if the design overrides a setting of some.
+     * Returns the notes for a report. There is one line for each reason to skip presets. Further lines name the CPU
+     * variants, and say how many presets the design has changed.
      *
      * @throws BadInput if none of the presets applies to the design
      */
@@ -86,6 +87,10 @@ public final class DesignPresets {
         return skippedByReason(presets, design).keySet();
     }
 
+    private static boolean appliesTo(Preset preset, Design design) {
+        return design.skipReason(preset.bounds()) == null;
+    }
+    
     private static Map<String, List<String>> skippedByReason(List<Preset> presets, Design design) {
         Map<String, List<String>> byReason = new TreeMap<>();
         for (Preset preset : presets) {
@@ -120,6 +125,7 @@ public final class DesignPresets {
         if (design == Designs.reference() || !preset.isTiny() || preset.bounds().tags() == 1) {
             return List.of(fitting);
         }
+        // Pages of the real size also get the operations that store many tags at once.
         Set<String> paths = new HashSet<>(preset.paths());
         paths.addAll(Set.of("tag-range", "tag-heap"));
         Preset realPages = new Preset(
@@ -133,7 +139,7 @@ public final class DesignPresets {
         return List.of(severalGranules, fitting, uniformPages, realPages);
     }
 
-    /** Each preset, followed by itself on the design's other CPUs if those make a difference. */
+    /** Returns each preset and, if the CPU model matters in it, a copy for each of the design's other CPU models. */
     public static List<Preset> onEachCpu(List<Preset> presets, Design design) {
         List<Preset> expanded = new ArrayList<>();
         for (Preset preset : presets) {
@@ -161,7 +167,8 @@ public final class DesignPresets {
 
     /**
      * The variant of a preset for an exhaustive search. It tests all four bits of a tag and several granules, yet has
-     * no more states than the preset: programs store 0 or 15 to the last granule, in place of 0 or 1 to the only one.
+     * no more states than the preset: programs store 0 or 15 to the last granule, where the preset stores 0 or 1 to its
+     * single granule.
      */
     public static Preset forExhaustiveSearch(Preset preset, Design design) {
         Preset fitting = fitting(preset, design);
@@ -170,7 +177,7 @@ public final class DesignPresets {
                 || preset.bounds().granules() != 1) {
             return fitting;
         }
-        // A "frozen" argument value is one that no step may use. Freeze the tags 1 to 14, and all granules but the
+        // A "frozen" argument value is a value that no step may use. Freeze the tags 1 to 14, and all granules but the
         // last.
         Set<String> frozen = new HashSet<>(preset.frozen());
         for (OpKind kind : Ops.KINDS) {

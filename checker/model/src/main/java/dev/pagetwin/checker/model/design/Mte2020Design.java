@@ -44,7 +44,10 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         return profile.withTagHandling(SaveAt.WRITEBACK, /* scrubs= */ false);
     }
 
-    /** A swap cache page may be tagged before it is mapped, which is extra state. */
+    /**
+     * False, because a page in the swap cache may get its tags before it is mapped. The design thus has more state than
+     * the saved tags of each slot.
+     */
     @Override
     public boolean savesTagsBySlot() {
         return false;
@@ -79,7 +82,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
         }
     }
 
-    /** Since 5.18, {@code do_swap_page()} frees the slot before it sets the PTE; no read holds the slot. */
+    /** Since 5.18, {@code do_swap_page()} frees the slot before it sets the PTE. */
     private static final class FreedFirst extends SwapIn {
         FreedFirst(Core k) {
             super(k);
@@ -90,6 +93,7 @@ public record Mte2020Design(String name, Supplier<ArchHooks> hooks, Paths paths)
             restore(slot, pfn, bypass);
             swapFree(slot);
             if (bypass) {
+                // Release the slot, which a swap-in that bypasses the swap cache has reserved.
                 unclaim(slot);
             }
             install(mm, va, slot, pfn, writable);

@@ -98,6 +98,7 @@ public record Reference(String name, Function<Profile, ArchHooks> hooks, Paths p
                 bounds.offsets(),
                 bounds.order(),
                 bounds.devices(),
+                // Bounds has 0 for a machine without contpte, where Geometry expects blocks of 1 PTE.
                 Math.max(1, bounds.cont()),
                 bounds.regions().stream().map(Reference::region).toList());
     }

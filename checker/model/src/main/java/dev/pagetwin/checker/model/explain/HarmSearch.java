@@ -31,9 +31,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>If the failing step itself does harm, nothing is added.
- *   <li>Otherwise random steps follow the failure, again and again, until one such continuation does harm.
+ *   <li>Otherwise random steps follow the failure, again and again, until a continuation does harm.
  *   <li>That continuation is shrunk.
- *   <li>If there is none within the limit, the counterexample gets the risk of its last state, if it has one.
+ *   <li>If no harmful continuation is found within the limit, the counterexample records only the harm that could
+ *       follow from its last state, if any is known.
  * </ol>
  */
 final class HarmSearch {
@@ -78,7 +79,10 @@ final class HarmSearch {
         return ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops()) != null;
     }
 
-    /** A preset limited to the counterexample's code paths plus a swap round trip, so that steps interact often. */
+    /**
+     * Returns a preset that allows only the counterexample's kinds of operation, and swapping a page out and in. With
+     * so few operations, random steps are more likely to touch the damaged page.
+     */
     private Preset focusedPreset(Preset preset) {
         Set<String> paths = cex.ops().stream().map(op -> Ops.kindOf(op).path()).collect(Collectors.toSet());
         paths.addAll(SWAP_ROUND_TRIP);
@@ -94,6 +98,7 @@ final class HarmSearch {
         ImpactRun after = ImpactRun.of(cex.bounds(), design, cex.compare(), cex.ops());
         while (after != null && after.harm() == null && ops.size() < randomRun.length()) {
             Op op = after.next(randomRun::next);
+            // Null means that no step is possible, or that the run has become inconclusive.
             if (op == null || after.step(op) == null) {
                 return false;
             }
@@ -128,7 +133,7 @@ final class HarmSearch {
     private Run runForShrinker(List<Op> ops) {
         End end = End.of(cex, design, ops);
         if (end == null) {
-            return new Run(ops, Collections.nCopies(ops.size(), Result.OK), null);
+            return new Run(ops, Collections.nCopies(ops.size(), Result.OK), /* divergence= */ null);
         }
         List<Op> taken = end.steps().stream().map(Step::op).toList();
         Divergence harm = new Divergence(

@@ -51,6 +51,7 @@ public final class CexFiles {
          */
         public boolean hasSystemCalls() {
             try {
+                // Look for the header line in each part of the mail. Mailers may turn spaces into non-breaking spaces.
                 return bytes.length <= Counterexamples.MAX_BYTES
                         && MimeDecoder.decode(name, bytes).stream()
                                 .flatMap(text -> text.replace('\u00a0', ' ').lines())
@@ -85,6 +86,7 @@ public final class CexFiles {
         }
         try {
             if (file.toString().equals("-")) {
+                // Read one byte past the limit, so that the parser notices oversized input.
                 return new Input("standard input", System.in.readNBytes(Counterexamples.MAX_BYTES + 1));
             }
             Path path = named(file);
@@ -93,7 +95,8 @@ public final class CexFiles {
             }
         } catch (NoSuchFileException e) {
             String name = file.toString();
-            throw name.matches("[a-z0-9-]+")
+            boolean looksLikeBugName = name.matches("[a-z0-9-]+");
+            throw looksLikeBugName
                     ? BadInput.unknown(
                             "FILE",
                             name,
@@ -120,7 +123,7 @@ public final class CexFiles {
     }
 
     /**
-     * Reports a problem of the file, if there is one.
+     * Turns the result of a check into an error about the file. A null {@code problem} means that the check has passed.
      *
      * @throws BadInput if {@code problem} is not null
      */
@@ -148,7 +151,10 @@ public final class CexFiles {
         return files.stream().distinct().toList();
     }
 
-    /** Resolves an argument as an existing path, a seeded bug's name or a committed file, in that order. */
+    /**
+     * Resolves an argument as an existing path, a seeded bug's name or a file in the project's {@code counterexamples}
+     * directory, in that order.
+     */
     public static Path named(Path argument) {
         if (Files.exists(argument)) {
             return argument;
@@ -158,7 +164,8 @@ public final class CexFiles {
             Path workingDirectory = Path.of("").toAbsolutePath();
             return bug.file().startsWith(workingDirectory) ? workingDirectory.relativize(bug.file()) : bug.file();
         }
-        // The manual names committed files by their paths from the top of a checkout, which work in any directory.
+        // The manual gives paths such as counterexamples/x.cex, relative to a checkout. Make them work from any
+        // directory.
         boolean namesCounterexampleDirectory = StreamSupport.stream(argument.spliterator(), false)
                 .anyMatch(name -> name.toString().equals("counterexamples"));
         if (!namesCounterexampleDirectory) {
@@ -169,7 +176,7 @@ public final class CexFiles {
     }
 
     /**
-     * Every counterexample below a directory, in order; at least one.
+     * Returns every counterexample below a directory, sorted. The list is never empty.
      *
      * @throws BadInput if a directory cannot be read, or holds no counterexample
      */

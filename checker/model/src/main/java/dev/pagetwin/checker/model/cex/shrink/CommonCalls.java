@@ -25,7 +25,7 @@ import java.util.Set;
 /**
  * A shrink pass that replaces a rare system call by munmap or exit, even if that costs steps. This keeps a
  * counterexample from blaming the wrong call: a leak that ends in {@code MADV_FREE} looks like a bug of
- * {@code MADV_FREE}, although every program that frees memory may have it.
+ * {@code MADV_FREE}, although every program that frees memory may have that leak.
  */
 final class CommonCalls {
     /** The calls and accesses of an ordinary program. */
@@ -63,8 +63,8 @@ final class CommonCalls {
     }
 
     /**
-     * Replaces one rare call, if the failure remains, and returns whether it did. The run may not gain a call, nor grow
-     * beyond {@code maxSteps}.
+     * Replaces one rare call, if the failure remains, and returns whether it did. The new run may have no more calls
+     * than before, and at most {@code maxSteps} steps.
      */
     boolean replaceOne(ShortestRun best, int maxSteps) {
         best.avoidRareCalls();
@@ -77,9 +77,13 @@ final class CommonCalls {
         return false;
     }
 
-    /** Removes all steps of the rare call, and tries a munmap or exit at each position where one of them was. */
+    /**
+     * Removes all steps of the rare call, and tries a munmap or exit in their place, from the position of the call's
+     * last step back to its first.
+     */
     private boolean replace(ShortestRun best, int rareStep, int maxSteps) {
         List<Op> ops = best.ops();
+        // For each step, the index of the first step of its call.
         List<Integer> callStartOfStep = simplicity.calls(ops).firstSteps();
         Integer callStart = callStartOfStep.get(rareStep);
         List<Op> rest = new ArrayList<>();
@@ -127,11 +131,12 @@ final class CommonCalls {
         return munmaps;
     }
 
-    /** The call and the steps that clear its PTEs, or nothing if the call cannot begin. */
+    /** Returns the call, followed by the zap steps that clear its PTEs. Empty if the call cannot begin. */
     private List<Op> withZaps(Op call, MmId mm, Machine before) {
         List<Op> steps = new ArrayList<>();
         Machine machine = before;
         Op next = call;
+        // A null guard means that the specification allows the step. The limit allows a zap for each address.
         while (next.guard(machine) == null && steps.size() <= bounds.vas() + 1) {
             steps.add(next);
             machine = next.apply(machine).machine();

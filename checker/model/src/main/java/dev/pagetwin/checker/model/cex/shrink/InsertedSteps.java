@@ -11,7 +11,7 @@ import java.util.List;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A shrink {@link Pass} that inserts a new step, or puts it in the place of one or two others. That opens a different
+ * A shrink {@link Pass} that inserts a new step, or replaces one or two steps with a new step. That opens a different
  * route to the failure, on which other steps may be redundant. Only steps that the specification accepts at that point
  * are tried.
  */
@@ -31,6 +31,7 @@ final class InsertedSteps {
     }
 
     boolean run(ShortestRun best) {
+        // This pass is slow, so it handles only short runs. First insert a step, and then replace each step.
         boolean accepted = best.isShort() && tryInsertions(best, best.ops());
         for (int i = 0; i < best.size() && best.isShort(); i++) {
             List<Op> rest = new ArrayList<>(best.ops());
@@ -40,7 +41,10 @@ final class InsertedSteps {
         return accepted || tryReplacingPairs(best);
     }
 
-    /** Replaces two adjacent operations with one, such as a write fault that skips the zero page. */
+    /**
+     * Replaces two adjacent steps with a single step. For example, one write fault can replace a read of the zero page
+     * and the write after it.
+     */
     private boolean tryReplacingPairs(ShortestRun best) {
         boolean accepted = false;
         for (int i = 0; i + 1 < best.size() && best.isShort(); i++) {
@@ -52,7 +56,7 @@ final class InsertedSteps {
                 machine = op.apply(machine).machine();
             }
             for (Op op : candidateSteps(ops, TWO_VALUES)) {
-                if (op.guard(machine) == null) {
+                if (isAllowed(op, machine)) {
                     List<Op> candidate = new ArrayList<>(before);
                     candidate.add(op);
                     candidate.addAll(after);
@@ -63,6 +67,11 @@ final class InsertedSteps {
         return accepted;
     }
 
+    /** Whether the specification accepts a step in this state. */
+    private static boolean isAllowed(Op op, Machine machine) {
+        return op.guard(machine) == null;
+    }
+    
     /** Tries each candidate operation at each position. */
     private boolean tryInsertions(ShortestRun best, List<Op> rest) {
         boolean accepted = false;
@@ -70,7 +79,7 @@ final class InsertedSteps {
         Machine machine = Machine.boot(bounds);
         for (int place = 0; place <= rest.size() && !best.exhausted(); place++) {
             for (Op op : candidates) {
-                if (op.guard(machine) == null) {
+                if (isAllowed(op, machine)) {
                     List<Op> candidate = new ArrayList<>(rest);
                     candidate.add(place, op);
                     accepted |= best.offer(candidate);
@@ -83,7 +92,10 @@ final class InsertedSteps {
         return accepted;
     }
 
-    /** All steps on the ids that {@code ops} use, with so many of the simplest values of each other argument. */
+    /**
+     * Lists the steps to try. An id argument, such as a process or a frame, gets each id that {@code ops} use. Any
+     * other argument gets its {@code valuesPerArgument} simplest values.
+     */
     private List<Op> candidateSteps(List<Op> ops, int valuesPerArgument) {
         List<Id> ids = Edit.ids(ops);
         List<Op> candidates = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@link Pass}, and returns whether one of its candidates was accepted. Renumbering can hide the failure, since the
  * first process is special and ranges must stay contiguous. So each candidate is run like any other edit.
  *
- * <p>To <em>merge</em> two ids is to replace one by the other.
+ * <p>To <em>merge</em> two ids is to replace every use of the first id with the second.
  */
 final class Rename {
     private Rename() {}
@@ -90,7 +90,9 @@ final class Rename {
         return accepted;
     }
 
-    /** Merges or exchanges two ids within a range: it may not matter which process runs a step. */
+    /**
+     * Merges or exchanges two ids in only a range of steps. For example, it may not matter which process runs a step.
+     */
     static boolean inRanges(ShortestRun best) {
         boolean accepted = false;
         for (int start = 0; start < best.size() && best.isShort(); start++) {
@@ -117,7 +119,10 @@ final class Rename {
         return best.offer(ops);
     }
 
-    /** The lower ids of the same type: those in use, plus one representative unused id. */
+    /**
+     * Returns the lower ids of the same type that are in use, and the lowest unused id. Other unused ids would give
+     * equivalent runs.
+     */
     private static List<Id> lowerIds(Id id, List<Id> used) {
         List<Id> lower = new ArrayList<>();
         boolean needsUnusedId = true;

@@ -46,14 +46,17 @@ final class ShortestRun {
         this.budget = budget;
         this.trials = 1;
         this.run = trial.run(ops);
-        if (!wantedFailure.keeps(run.divergence())) {
+        if (!hasWantedFailure(wantedFailure, run)) {
             throw new NoFailureToShrink("the operations do not fail as they should: " + run.divergence());
         }
         this.measure = Measure.of(run.ops(), simplicity, avoidsRaces);
         dropRejectedStepsOfBestRun();
     }
 
-    /** From now on, of two runs that are otherwise as simple, the one whose calls race less is the smaller. */
+    /**
+     * From now on, races count in the measure. If two runs are otherwise equally simple, the run with fewer overlapping
+     * calls wins.
+     */
     void avoidRaces() {
         avoidsRaces = true;
         measure = Measure.of(run.ops(), simplicity, avoidsRaces);
@@ -72,6 +75,10 @@ final class ShortestRun {
         return measure.overlaps() > 0;
     }
 
+    private static boolean hasWantedFailure(FailureIdentity wanted, Run run) {
+        return wanted.keeps(run.divergence());
+    }
+    
     private void dropRejectedStepsOfBestRun() {
         Run stripped = dropRejectedSteps(run);
         if (stripped != run) {
@@ -128,7 +135,10 @@ final class ShortestRun {
         return true;
     }
 
-    /** Accepts a candidate that has the same failure, fewer rare calls and no more calls, even if it is longer. */
+    /**
+     * Accepts a candidate that has the same failure and fewer rare calls. It may have more steps, up to
+     * {@code maxSteps}, but not more system calls.
+     */
     boolean offerCommoner(List<Op> candidate, int maxSteps) {
         Run found = attempt(candidate);
         if (found == null) {
@@ -158,14 +168,17 @@ final class ShortestRun {
         }
         trials++;
         Run found = trial.run(candidate);
-        if (wantedFailure.keeps(found.divergence())) {
+        if (hasWantedFailure(wantedFailure, found)) {
             return found;
         }
         refuse(candidate);
         return null;
     }
 
-    /** Caches a refusal. It stays valid while the measure is the same and the best trace only gets smaller. */
+    /**
+     * Remembers a refused candidate. The best run only gets smaller, so the candidate would be refused again. Methods
+     * that change this rule clear {@link #refused}.
+     */
     private void refuse(List<Op> candidate) {
         if (candidate.size() <= MAX_REMEMBERED_LENGTH) {
             refused.add(List.copyOf(candidate));
@@ -185,7 +198,7 @@ final class ShortestRun {
         }
     }
 
-    /** The steps of a run without those that the specification rejected. The last step, which fails, always stays. */
+    /** Returns the steps of a run that the specification has accepted. The last step, which fails, always stays. */
     static List<Op> withoutRejected(Run run) {
         List<Op> rest = new ArrayList<>();
         int last = run.ops().size() - 1;

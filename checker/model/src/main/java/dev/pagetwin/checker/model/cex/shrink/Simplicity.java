@@ -29,7 +29,10 @@ final class Simplicity {
     /** Arguments ranked in reverse: counterexamples read best on tagged, writable memory. */
     private static final Set<String> RANKED_IN_REVERSE = Set.of("mte", "prot");
 
-    /** Calls that continue in later steps. They sort late, to stay next to those steps. */
+    /**
+     * Calls that continue in later steps. They sort after all other operations, so that a call stays next to its later
+     * steps.
+     */
     private static final Set<Class<? extends Op>> MULTI_STEP_CALLS =
             Set.of(Munmap.class, Mprotect.class, Madvise.class, Fork.class, Exit.class, Swapoff.class);
 
@@ -54,7 +57,7 @@ final class Simplicity {
         });
     }
 
-    /** Adds the values that make the nth allocation fail, alone or with all later ones. A lower n is simpler. */
+    /** Adds the values that make the nth allocation fail, alone or with all later allocations. A lower n is simpler. */
     private static void addFailNth(List<@Nullable Object> domain) {
         domain.add(Op.Alloc.failsAt(1));
         for (int nth = 2; nth <= Op.Alloc.MAX_NTH; nth++) {
@@ -67,6 +70,7 @@ final class Simplicity {
     int rank(OpKind.Arg arg, Op op) {
         Object value = arg.of(op);
         List<@Nullable Object> simplest = values(arg);
+        // A shortcut: the rank of an id is its index.
         if (value instanceof Id id && id.index() < simplest.size()) {
             return id.index();
         }
@@ -83,7 +87,7 @@ final class Simplicity {
         return Id.class.isAssignableFrom(arg.type());
     }
 
-    /** The calls of a run, and how far they race. */
+    /** Groups the steps of a run into the calls that they belong to, and measures how much those calls overlap. */
     StepGroups calls(List<Op> ops) {
         return StepGroups.of(bounds, ops);
     }

@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The first stage of shrinking, for a failing run that is long or has a large machine. The {@link Minimiser}, which
- * edits single steps, is too slow for those. What remains shows the size that the bug needs.
+ * edits single steps, is too slow for such runs. The shrunk run also shows how large a machine the bug needs.
  *
  * <p>{@link #shrink} repeats three things until none helps:
  *
@@ -38,14 +38,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * state, such as a PTE or a slot. The budget is renewed whenever the run has become clearly smaller.
  */
 public final class SizeShrinker {
-    /** Beyond so many steps, changing single steps and arguments takes minutes, and makes the run no easier to read. */
+    /**
+     * In a run with more steps than this, changing single steps and arguments takes minutes and makes the run no easier
+     * to read.
+     */
     public static final int LONG_RUN = 150;
 
     /** The work that shrinking may do without making the run clearly smaller. It takes some seconds. */
     private static final long WORK_BUDGET = 80_000_000;
 
     /**
-     * A run is clearly smaller once its size, steps times entries, has fallen by one part in so many. So the total work
+     * A run counts as clearly smaller once its size (steps times entries) has fallen by a fifth. So the total work
      * grows only with the logarithm of the size.
      */
     private static final int PROGRESS_ONE_IN = 5;
@@ -56,13 +59,16 @@ public final class SizeShrinker {
     /** The additional work of comparing a page frame on a large machine. */
     private static final int FRAME_WORK = 2;
 
-    /** A brief step is one after which only quick checks run. They look at about one entry in so many. */
+    /** A step is <em>brief</em> if only quick checks follow it. Those checks look at about 1/16 of the entries. */
     private static final int BRIEF_ONE_IN = 16;
 
-    /** So many steps at the end of a candidate get every check. The steps before them are brief. */
+    /** The number of final steps of a candidate that get every check. The steps before them are brief. */
     private static final int THOROUGH_STEPS = 4;
 
-    /** A machine with at most so many entries, and so many tag granules in a page, needs no shrinking. */
+    /**
+     * A machine needs no shrinking if it has at most {@code TINY_ENTRIES} entries, and at most {@code TINY_GRANULES}
+     * tags per page.
+     */
     private static final int TINY_ENTRIES = 32;
 
     private static final int TINY_GRANULES = 4;
@@ -110,7 +116,7 @@ public final class SizeShrinker {
 
     /**
      * Runs the {@link Minimiser} as the second stage, with a fresh budget of work. A run that is still longer than
-     * {@link #LONG_RUN} gets none.
+     * {@link #LONG_RUN} gets a budget of zero.
      *
      * @throws Unsupported if the failure does not repeat
      */
@@ -149,7 +155,8 @@ public final class SizeShrinker {
         offer(best.withOnlyTheLastRace());
         List<Op> withoutRaces = best.ops().stream().map(Raced::without).toList();
         offer(new SizedRun(best.bounds(), withoutRaces));
-        // A small preset keeps the swap device that its name implies. A stress run drew its device at random.
+        // Try the simpler, synchronous swap device only for a large machine, whose device was drawn at random. A small
+        // machine is a named preset, and must keep the device that its name implies.
         if (ModelSize.isLarge(best.bounds())) {
             offer(best.onSynchronousDevice());
         }
@@ -264,10 +271,10 @@ public final class SizeShrinker {
      * Closes the gaps between the ids of each type. If that loses the failure, tries to shift them all down instead.
      */
     private void renumber() {
-        int folio = 1 << best.bounds().order();
+        int pagesPerFolio = 1 << best.bounds().order();
         for (Class<? extends Id> type : List.of(MmId.class, Va.class, Pfn.class, SlotId.class)) {
             // Ids move in aligned groups, which keeps large folios whole.
-            int group = type == MmId.class ? 1 : folio;
+            int group = type == MmId.class ? 1 : pagesPerFolio;
             if (!offer(best.compacted(type, group))) {
                 offer(best.shifted(type, group));
             }
@@ -282,6 +289,7 @@ public final class SizeShrinker {
         int tried = dimension.least();
         while (tried > tooLow && tried < dimension.value().applyAsInt(best.bounds()) && workLeft > 0) {
             Bounds lower = boundsWith(dimension, tried);
+            // skipReason() is null if the design supports a machine with these bounds.
             boolean isAccepted = lower != null && design.skipReason(lower) == null && offer(best.within(lower));
             if (!isAccepted) {
                 tooLow = tried;
@@ -290,7 +298,7 @@ public final class SizeShrinker {
         }
     }
 
-    /** The best run's bounds with one of them changed. Null if the new value contradicts another bound. */
+    /** The best run's bounds with one dimension changed. Null if the new value contradicts another bound. */
     private @Nullable Bounds boundsWith(MachineDimension dimension, int value) {
         try {
             return dimension.resize().apply(best.bounds(), value);
@@ -314,7 +322,7 @@ public final class SizeShrinker {
         return true;
     }
 
-    /** The steps of a failing run without the rejected ones, if they still fail; otherwise all its steps. */
+    /** The steps of a failing run without the rejected steps, if they still fail; otherwise all its steps. */
     private List<Op> withoutRejectedSteps(Bounds bounds, Run run) {
         List<Op> effective = ShortestRun.withoutRejected(run);
         Run stripped = effective.size() < run.ops().size() ? attempt(new SizedRun(bounds, effective)) : null;

@@ -30,15 +30,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * of an argument is the list of its legal values on a machine, with null last if the argument may be null.
  */
 public record SizedRun(Bounds bounds, List<Op> ops) {
-    /** The run without the races of all steps but the last. */
+    /** Returns the run with all races removed, except for the race of the last step. */
     SizedRun withOnlyTheLastRace() {
-        return new SizedRun(
-                bounds, Edit.with(ops.stream().map(Raced::without).toList(), ops.size() - 1, ops.get(ops.size() - 1)));
+        List<Op> withoutRaces = ops.stream().map(Raced::without).toList();
+        int last = ops.size() - 1;
+        return new SizedRun(bounds, Edit.with(withoutRaces, last, ops.get(last)));
     }
 
     /**
-     * Fits the steps to other bounds. A value that no longer fits becomes the highest that does. A step is dropped if
-     * one of its arguments has no value left. Without large folios, the fault of one becomes that of its first page.
+     * Fits the steps to other bounds. A value that no longer fits becomes the highest value that fits. A step is
+     * dropped if one of its arguments has no value left. If the new bounds have no large folios, a large-folio fault
+     * becomes an ordinary fault on the folio's first page.
      */
     SizedRun within(Bounds other) {
         Map<OpKind.Arg, List<@Nullable Object>> domains = new HashMap<>();
@@ -49,8 +51,9 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                     : original;
             boolean hasValueForEachArgument = true;
             for (OpKind.Arg arg : Ops.kindOf(op).args()) {
-                hasValueForEachArgument &=
-                        domains.computeIfAbsent(arg, key -> key.domain(other)).size() > (arg.nullable() ? 1 : 0);
+                int domainSize = domains.computeIfAbsent(arg, key -> key.domain(other)).size();
+                int nonNullValues = domainSize - (arg.nullable() ? 1 : 0);
+                hasValueForEachArgument &= nonNullValues > 0;
             }
             if (hasValueForEachArgument) {
                 Op clamped = Edit.map(
@@ -65,6 +68,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
         return new SizedRun(other, fitted);
     }
 
+    /** Returns the value if it is in the domain, and otherwise the domain's highest value that is not null. */
     private static @Nullable Object clamp(@Nullable Object value, List<@Nullable Object> domain, OpKind.Arg arg) {
         int highestIndex = domain.size() - (arg.nullable() ? 2 : 1);
         boolean fits = value instanceof Id id
@@ -141,6 +145,7 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
             return Math.max(1, order - 1);
         }
         if (value instanceof Integer length && isLength(arg)) {
+            // A length is halved by moving both ends of its range, which starts at the step's first address.
             int start = Edit.ids(List.of(op)).stream()
                     .filter(Va.class::isInstance)
                     .mapToInt(Id::index)
@@ -173,11 +178,18 @@ public record SizedRun(Bounds bounds, List<Op> ops) {
                 .distinct()
                 .sorted()
                 .toArray();
-        return renumbered(type, index -> Arrays.binarySearch(used, index / groupSize) * groupSize + index % groupSize);
+        return renumbered(type, index -> {
+            int newGroup = Arrays.binarySearch(used, index / groupSize);
+            return newGroup * groupSize + index % groupSize;
+        });
     }
 
-    /** The ids of one type moved down together, which keeps their distances and their alignment to this size. */
+    /**
+     * Moves all ids of one type down by the same multiple of {@code groupSize}. That keeps their distances and their
+     * alignment.
+     */
     SizedRun shifted(Class<? extends Id> type, int groupSize) {
+        // The lowest index in use, rounded down to the start of its group.
         int lowest = indices(type).min().orElse(0) / groupSize * groupSize;
         return renumbered(type, index -> index - lowest);
     }

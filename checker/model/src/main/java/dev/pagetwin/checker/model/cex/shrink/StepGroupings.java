@@ -81,6 +81,7 @@ final class StepGroupings {
         for (int i = 0; i < groupOfStep.length; i++) {
             Op op = Raced.without(run.ops().get(i));
             boolean allocates = op instanceof Fault || op instanceof Large.Fault || op instanceof Shmem.Add;
+            // Address group 0 is the setup, which stays group 0. A page number of 0 means "no page yet".
             if (addressOfStep[i] > 0 && (allocates || pageAtAddress[addressOfStep[i]] == 0)) {
                 pageAtAddress[addressOfStep[i]] = ++pages;
             }
@@ -89,7 +90,10 @@ final class StepGroupings {
         return groupOfStep;
     }
 
-    /** One group for each round of a stress run, or case of an exhaustive run. Either ends when all pages are freed. */
+    /**
+     * One group for each round of a stress run, or case of an exhaustive run. A round or case ends when all pages are
+     * freed.
+     */
     static int[] byRound(SizedRun run) {
         return groupUntil(run, (before, after) -> holdsPages(before) && !holdsPages(after));
     }
@@ -107,7 +111,8 @@ final class StepGroupings {
     }
 
     /**
-     * Divides the run into consecutive stretches. A step ends one if the states before and after it satisfy the test.
+     * Divides the run into consecutive stretches. A step ends a stretch if the states before and after it satisfy the
+     * test.
      */
     private static int[] groupUntil(SizedRun run, BiPredicate<Machine, Machine> ends) {
         int[] groupOfStep = new int[run.ops().size()];
@@ -149,6 +154,7 @@ final class StepGroupings {
                 .sorted(Comparator.comparingInt(
                         tags -> tags.isEmpty() ? Integer.MIN_VALUE : -patternCounts.occurrencesOf(tags)))
                 .toList();
+        // A unique pattern is not in the list, so indexOf() gives -1 and the address goes into the last group.
         return Arrays.stream(addressOfStep)
                 .map(address -> commonestFirst.indexOf(tagStoresOfAddress.get(address)))
                 .map(group -> group < 0 ? commonestFirst.size() : group)

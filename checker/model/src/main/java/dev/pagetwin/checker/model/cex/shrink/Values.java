@@ -16,14 +16,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Shrink passes that change the values of arguments. Each is a {@link Pass}: it offers edited runs to the
- * {@link ShortestRun}, and returns whether one was accepted. {@link Simplicity} ranks the values, from 0 for the
+ * {@link ShortestRun}, and returns whether any run was accepted. {@link Simplicity} ranks the values, from 0 for the
  * simplest.
  *
  * <p>An accepted candidate replaces the best run in the middle of a pass. So the loops ask {@link #has} whether the
  * step at an index still has the argument that they are changing.
  */
 final class Values {
-    /** The number of simplest values tried, in addition to half the current rank and the rank below it. */
+    /**
+     * How many of an argument's simplest values are tried. Two more values are always tried: the value at half the
+     * current rank, and the value at the next lower rank.
+     */
     private static final int SIMPLEST_VALUES_TRIED = 16;
 
     private final Simplicity simplicity;
@@ -42,7 +45,7 @@ final class Values {
         return args(best, index).contains(arg);
     }
 
-    /** The values to try, simplest first, excluding the current one. */
+    /** The values to try, simplest first, excluding the current value. */
     List<@Nullable Object> alternatives(ShortestRun best, int index, OpKind.Arg arg) {
         List<@Nullable Object> candidates = simplicity.values(arg);
         if (!has(best, index, arg)) {
@@ -64,7 +67,7 @@ final class Values {
         return values;
     }
 
-    /** Changes one argument to a simpler value, or one that makes later steps redundant. */
+    /** Changes one argument to a simpler value, or to any value that makes later steps redundant. */
     boolean singleArguments(ShortestRun best) {
         boolean accepted = false;
         for (int i = 0; i < best.size(); i++) {
@@ -94,6 +97,7 @@ final class Values {
 
     /** The step without its race, and then with each simpler race. */
     private static List<Op> simplerRaces(Raced raced) {
+        // alone() is the step without its race. A race's number says at which trylock, read or write the race happens.
         if (!(raced.race() instanceof PteRace race)) {
             return List.of(raced.alone(), new Raced(raced.alone(), new LockRace(1)));
         }

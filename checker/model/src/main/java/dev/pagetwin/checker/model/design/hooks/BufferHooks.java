@@ -34,7 +34,8 @@ public final class BufferHooks extends Mte {
 
     /**
      * Initialises the tags when a PTE first exposes them. The kernel's fast loops may skip a hook whose effect is
-     * declared by a {@code Guarantee}. This override has none, which tests that they call it.
+     * declared by a {@code Guarantee}. This override declares no guarantee, and so tests that the loops do call the
+     * hook.
      */
     @Override
     public void setPte(int mm, int va, long newPte) {
@@ -69,6 +70,7 @@ public final class BufferHooks extends Mte {
 
     @Override
     public void swapRestore(int slot, int pfn) {
+        // Tell the kernel that the design takes a lock of its own here.
         env().ownLockTaken();
         byte[] buffer = buffers.get(slot);
         if (buffer != null && !env().tagged(pfn)) {
@@ -98,7 +100,8 @@ public final class BufferHooks extends Mte {
     }
 
     /**
-     * An invariant: for the last page of each folio, the services give the head, size and flags of the specification.
+     * An invariant: for the last page of each folio, the services report the same head, size and flags as the
+     * specification has.
      */
     @Always
     boolean servicesDescribeEachPage(Machine spec) {

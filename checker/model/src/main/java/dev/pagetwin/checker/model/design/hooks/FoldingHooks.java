@@ -44,6 +44,7 @@ public final class FoldingHooks implements PageTableHooks {
     @Override
     public void setAccessFlags(int mm, int va, long pte) {
         long old = env.read(mm, va);
+        // common() is the PTE without its young, dirty and contiguous bits.
         boolean onlyGainsFlags = !PteCodec.isCont(old) && PteCodec.common(old) == PteCodec.common(pte);
         if (onlyGainsFlags && env.compareAndExchange(mm, va, old, PteCodec.withFlagsOf(old, pte)) == old) {
             env.flushLocal(mm, va, 1);
@@ -62,7 +63,8 @@ public final class FoldingHooks implements PageTableHooks {
             env.write(mm, va, PteCodec.NONE);
             return pte;
         }
-        // Hardware may set the dirty bit at any time, so retry until the cleared value is the one that was read.
+        // Hardware may set the dirty bit at any time, so retry until the PTE has not changed between the read and the
+        // exchange.
         while (env.compareAndExchange(mm, va, pte, PteCodec.NONE) != pte) {
             pte = env.read(mm, va);
         }
@@ -96,6 +98,7 @@ public final class FoldingHooks implements PageTableHooks {
                 && env.folioPages(pfn.index()) == spec.pagesOf(pfn).size();
     }
 
+    /** Whether the PTEs of a block map aligned, consecutive frames of one folio, all with the same flags. */
     private boolean canFold(int mm, int block) {
         long first = env.read(mm, block);
         if (!PteCodec.isPresent(first) || !PteCodec.isValid(first)) {
@@ -110,7 +113,7 @@ public final class FoldingHooks implements PageTableHooks {
     }
 
     /**
-     * Folds or unfolds a block, by break-before-make: clears all its PTEs, flushes, and writes the changed ones.
+     * Folds or unfolds a block, by break-before-make: clears all its PTEs, flushes, and writes the changed PTEs.
      * Hardware may mark a PTE until it is cleared, so the young and dirty bits are taken from the atomic exchanges.
      */
     private void convert(int mm, int block, LongUnaryOperator change) {
@@ -118,6 +121,7 @@ public final class FoldingHooks implements PageTableHooks {
         for (int i = 1; i < env.contPtes(); i++) {
             first = PteCodec.withFlagsOf(first, env.exchange(mm, block + i, PteCodec.NONE));
         }
+        // A CPU with a high level of break-before-make support copes without the flush.
         if (env.bbmLevel() < Cpu.BBM_WITHOUT_ABORTS) {
             env.flush(mm, block, env.contPtes());
         }
@@ -128,6 +132,7 @@ public final class FoldingHooks implements PageTableHooks {
 
     /** The first address of the block that contains {@code va}. */
     private int blockOf(int va) {
+        // Round down to a multiple of the block size, which is a power of two.
         return va & -env.contPtes();
     }
 }

@@ -100,7 +100,7 @@ public final class TrackingHooks extends MteSwapTags {
         boolean isRewriteByUnfold = env().geometry().cont() != 1 && leaving[index(mm, va)] == targetOf(newPte);
         if (!isRewriteByUnfold) {
             require(targets[index(mm, va)] > FIRST_SLOT, "setPte over a swap entry without restoreOne");
-            note(mm, va, newPte);
+            recordPte(mm, va, newPte);
         }
         super.setPte(mm, va, newPte);
     }
@@ -108,21 +108,21 @@ public final class TrackingHooks extends MteSwapTags {
     @Override
     public void copyPte(int mm, int child, int va, long pte) {
         requireKnown(mm, va, targetOf(pte));
-        note(child, va, pte);
+        recordPte(child, va, pte);
         copied.set(index(child, va));
     }
 
     @Override
     public void movePte(int mm, int from, int to, long pte) {
         requireKnown(mm, from, targetOf(pte));
-        note(mm, from, PteCodec.NONE);
-        note(mm, to, pte);
+        recordPte(mm, from, PteCodec.NONE);
+        recordPte(mm, to, pte);
     }
 
     @Override
     public void zapPte(int mm, int va, long oldPte) {
         requireKnown(mm, va, targetOf(oldPte));
-        note(mm, va, PteCodec.NONE);
+        recordPte(mm, va, PteCodec.NONE);
     }
 
     @Override
@@ -135,14 +135,14 @@ public final class TrackingHooks extends MteSwapTags {
     @Override
     public boolean migrateOne(int mm, int va, long oldPte, int pfn) {
         requireMapped(mm, va, oldPte, pfn);
-        // A PTE that stays, or comes back, needs remapOne or setPte.
+        // Mark the tags as hidden. If the PTE is restored, the kernel must call remapOne or setPte to correct this.
         exposesTags.clear(index(mm, va));
         return true;
     }
 
     @Override
     public void remapOne(int mm, int va, long oldPte, int pfn) {
-        note(mm, va, oldPte);
+        recordPte(mm, va, oldPte);
         requireKnown(mm, va, pfn);
     }
 
@@ -150,7 +150,7 @@ public final class TrackingHooks extends MteSwapTags {
     public void restoreOne(int mm, int va, long newPte, int slot, int pfn) {
         requireKnown(mm, va, FIRST_SLOT - slot);
         require(PteCodec.pfn(newPte) == pfn, "restoreOne with the PTE of another page");
-        note(mm, va, PteCodec.NONE);
+        recordPte(mm, va, PteCodec.NONE);
     }
 
     @Override
@@ -209,13 +209,15 @@ public final class TrackingHooks extends MteSwapTags {
                 .filter(slot -> spec.slot(slot).state() == SlotState.IN_USE)
                 .allMatch(slot -> {
                     boolean cacheAgrees = onlyOnDevice.get(slot.index()) == (spec.cachedAt(slot) == null);
-                    // A swap-in that has claimed the slot must have reported its read.
+                    // A swap-in that bypasses the swap cache claims (reserves) the slot. It must have reported its
+                    // read.
                     return cacheAgrees && (read.get(slot.index()) || !spec.claimed(slot));
                 });
     }
 
     /**
-     * Whether the hooks should have reported a frame as allocated. One that soft offline holds was reported as freed.
+     * Whether the hooks should have reported a frame as allocated. A frame that soft offline has taken is not free in
+     * the specification, but the hooks were told that it was freed.
      */
     private static boolean isInUse(Machine spec, Pfn pfn) {
         return !spec.free(pfn) && spec.folio(pfn).lock() != FolioLock.OFFLINE;
@@ -240,7 +242,7 @@ public final class TrackingHooks extends MteSwapTags {
                     copied.set(at);
                 }
                 boolean needsCopyPte = pte != null && beingForked.get(id.index());
-                agrees &= agrees(spec, at, pte) && (copied.get(at) || !needsCopyPte);
+                agrees &= shadowPteMatches(spec, at, pte) && (copied.get(at) || !needsCopyPte);
                 // Prepare for the next step.
                 leaving[at] = NOTHING;
                 Offset offset = pte instanceof Pte.Present entry ? spec.file().offsetOf(entry.page()) : null;
@@ -256,7 +258,7 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /** Whether the shadow PTE at an {@link #index} matches the specification's {@code pte}. */
-    private boolean agrees(Machine spec, int at, @Nullable Pte pte) {
+    private boolean shadowPteMatches(Machine spec, int at, @Nullable Pte pte) {
         if (pte instanceof Pte.Present entry) {
             return targets[at] == entry.page().index() && exposesTags.get(at) == entry.exposesTags();
         }
@@ -266,7 +268,7 @@ public final class TrackingHooks extends MteSwapTags {
         if (pte instanceof Pte.Swap entry) {
             return targets[at] == FIRST_SLOT - entry.slot().index();
         }
-        // The zero page replaces a page without a hook, and reclaim drops a clean page or a shmem page without one.
+        // The zero page replaces a page without a hook, and reclaim drops a clean page or a shmem page without a hook.
         boolean isStillInFile = shmemOffsets[at] != NOTHING
                 && shmemOffsets[at] < spec.bounds().offsets()
                 && spec.file().entries().has(Offset.of(shmemOffsets[at]));
@@ -277,7 +279,7 @@ public final class TrackingHooks extends MteSwapTags {
     }
 
     /** Records a PTE's new value in the shadow copy. */
-    private void note(int mm, int va, long pte) {
+    private void recordPte(int mm, int va, long pte) {
         retarget(index(mm, va), targetOf(pte));
         exposesTags.set(index(mm, va), PteCodec.exposesTags(pte));
     }
