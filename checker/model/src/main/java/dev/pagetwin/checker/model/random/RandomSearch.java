@@ -76,7 +76,7 @@ public final class RandomSearch {
         this.schedule = schedule;
         this.workers = workers;
         for (Preset preset : schedule.presets()) {
-            rows.put(preset.name(), new PresetRow(preset.name(), 0, 0, 0));
+            rows.put(preset.name(), new PresetRow(preset.name(), /* runs= */ 0, /* steps= */ 0, /* nanos= */ 0));
         }
     }
 
@@ -102,7 +102,7 @@ public final class RandomSearch {
         while (runs < schedule.replays() && !limit.stop().requested()) {
             progress.at("replaying seeded bugs", 0, limit.steps());
             int count = (int) Math.min(RUNS_PER_BATCH, schedule.replays() - runs);
-            RunBatch.Executed replays = new RunBatch(seed, runs, count, Long.MAX_VALUE).execute(schedule, found -> {
+            RunBatch.Executed replays = new RunBatch(seed, runs, count, /* maxSteps= */ Long.MAX_VALUE).execute(schedule, found -> {
                 failedReplays++;
                 return wanted.test(found);
             });

@@ -30,9 +30,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Describes one state in words, for the timelines that {@link Lanes} builds. Each object (a process, an address, a page
  * frame, a swap slot and so on) gets a list of attributes, such as
- * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. Its key is its {@link LaneKind} with the name
- * that the timeline shows. An object always has the same number of attributes in the same order, so two states can be
- * compared attribute by attribute.
+ * {@code ["VMA rw mte", "-> p0 rw tagged", "not pinned"]} for an address. An object's key consists of its
+ * {@link LaneKind} and the name that the timeline shows. An object always has the same number of attributes in the same
+ * order, so two states can be compared attribute by attribute.
  *
  * <p>The specification's record of what user space has stored is left out.
  */
@@ -57,7 +57,10 @@ final class Cells {
         return cells.attributesByObject;
     }
 
-    /** The reference counts by name. They are derived, so reports show them only on a mismatch. */
+    /**
+     * The reference counts by name. The counts follow from the rest of the state, so reports show them only if the two
+     * sides disagree.
+     */
     static Map<LaneKind.Key, List<String>> counters(RecordedRun.Side side) {
         Cells cells = new Cells();
         Accounting accounting = side.accounting();
@@ -83,6 +86,7 @@ final class Cells {
         for (Va va : m.bounds().vaIds()) {
             LaneKind.Key address = LaneKind.PTE.named(id + " " + va, va);
             if (mm == null) {
+                // A process that does not exist has no VMA, no PTE and no pin.
                 put(address, vmaText(null), pteText(null), pinText(null));
             } else {
                 boolean isPmdMapped = mm.leafOf(va) != null;
@@ -133,6 +137,7 @@ final class Cells {
     }
 
     private void addTagStorage(Accounting accounting) {
+        // The users of a block of tag storage are the pages whose tags it holds.
         accounting.storageUsers().forEach((block, users) -> {
             String use = users == 0 ? "holds no tags" : "holds the tags of " + Phrases.count(users, "page");
             put(LaneKind.TAG_BLOCK.named(block + " tag block", block), use);
@@ -227,8 +232,8 @@ final class Cells {
     }
 
     private static String slotContentText(Page saved) {
-        boolean nothing = saved.data() == 0 && !saved.tagged();
-        return nothing ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tagsText(saved);
+        boolean isEmpty = saved.data() == 0 && !saved.tagged();
+        return isEmpty ? "holds nothing" : "holds data " + Integer.toHexString(saved.data()) + ", " + tagsText(saved);
     }
 
     private static String tagsText(Page page) {

@@ -25,7 +25,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>the {@link FailureSentence}, and the file's title and description;
- *   <li>the steps ({@link StepsText}), the properties that the last one breaks, and the fields that differ after it;
+ *   <li>the steps ({@link StepsText}), the properties that the last step breaks, and the fields that differ after that
+ *       step;
  *   <li>the changes of each object, step by step ({@link Lanes});
  *   <li>why each broken hardware rule matters;
  *   <li>the design and the size of the machine.
@@ -75,7 +76,10 @@ public final class CexText {
         return text.lines;
     }
 
-    /** The steps of a failure, and what is wrong after the last. They follow its {@link FailureSentence}. */
+    /**
+     * The steps of a failure, and what is wrong after the last step. The caller prints the {@link FailureSentence}
+     * first.
+     */
     public static List<String> steps(Counterexample cex, RecordedRun recording) {
         CexText text = new CexText(cex, Colours.PLAIN);
         text.addStepsAndFailure(recording);
@@ -117,9 +121,8 @@ public final class CexText {
     }
 
     /**
-     * The differences that a report lists below the steps. A wrong result is left out, since the line of the step shows
-     * it. So is an exception whose place is known, since the {@link FailureSentence} shows it.
-     */
+     * The differences that a report lists below the steps. A wrong result is left out, because the step's own line
+     * shows it. An exception with a known source line is left out too, because the {@link FailureSentence} shows it. */
     public static List<Difference> differencesToList(Divergence divergence) {
         boolean startsWithException = CrashPlace.text(divergence) != null;
         return divergence.differences().stream()
@@ -128,7 +131,7 @@ public final class CexText {
                 .toList();
     }
 
-    /** One line for a difference. One that only gives context has no expected value. */
+    /** Formats a difference as one line. Some entries only give context, and have no expected value. */
     private static String describe(Difference difference) {
         if (difference.isContext()) {
             return difference.path() + ": " + difference.impl();
@@ -201,7 +204,10 @@ public final class CexText {
         return save + ", freed slots " + freed + ", " + device + scrubbed + cpu;
     }
 
-    /** For each built-in invariant or monitor that the counterexample breaks, the sentence that states it, by name. */
+    /**
+     * Maps the name of each broken built-in property (an invariant or a hardware monitor) to the sentence that states
+     * it.
+     */
     public static Map<String, String> sentences(Counterexample cex) {
         Map<String, String> sentences = new LinkedHashMap<>();
         Invariants.ALL.forEach(invariant -> sentences.put(invariant.name(), invariant.sentence()));
@@ -210,17 +216,18 @@ public final class CexText {
         return sentences;
     }
 
-    /** For each hardware rule that a counterexample breaks, by name: what can go wrong, and where the rule is from. */
+    /** Maps the name of each broken hardware rule to an explanation: what can go wrong, and where the rule is from. */
     public static Map<String, List<String>> rationales(Counterexample cex) {
         Map<String, List<String>> rationales = new LinkedHashMap<>();
         cex.divergence().broken().forEach(name -> rationales.put(name, HardwareRules.explain(name)));
+        // A property that is not a hardware rule has no explanation.
         rationales.values().removeIf(List::isEmpty);
         return rationales;
     }
 
     /**
-     * Warns if the replay, whose failure is {@code found}, has not failed at the step and in the way that the file
-     * says.
+     * Adds a warning unless the replay has failed at the same step and in the same way as the file says. {@code found}
+     * is the replay's failure, or null if the replay has passed.
      */
     private void addReplayWarning(@Nullable Divergence found) {
         Divergence divergence = cex.divergence();

@@ -14,8 +14,8 @@ import java.util.Map;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The output of {@code check --json}: a {@link CheckReport} in the shape of the document. The components of this record
- * and of the nested ones are the keys.
+ * The output of {@code check --json}: a {@link CheckReport}, rearranged for JSON. The components of this record and of
+ * its nested records become the JSON keys.
  *
  * @param because the last line of the text report
  * @param limit the budget, in words
@@ -23,7 +23,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param blocks how often a contpte block has changed in each way
  * @param races for each activity in progress, how often each operation ran meanwhile
  * @param divergence the failure, or null if there is none
- * @param timing all that varies between two runs with the same seed
+ * @param timing the measured times, which are the only part that varies between two runs with the same seed
  */
 public record CheckJson(
         String command,
@@ -117,6 +117,7 @@ public record CheckJson(
             Map<String, Boolean> bugsCaught,
             @Json.OmitNull @Nullable Map<String, Integer> skippedFiles) {
         static ReplayedJson of(Replayed replayed) {
+            // onTarget() is true if the user has chosen a design to check. Only then are skipped files listed.
             return new ReplayedJson(
                     replayed.files(),
                     replayed.held(),

@@ -40,7 +40,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A <em>preset</em> is a machine size with a set of enabled operations. A <em>core</em> is a cut-down specification
  * of one subsystem, small enough to be searched exhaustively. A <em>property</em> is an invariant or a hardware
- * monitor. A property is only tested where its precondition holds, so that is counted too.
+ * monitor. A property is only tested where its precondition holds, so the report also counts how often each
+ * precondition held.
  *
  * <p>{@code replayed.onTarget()} is true if the user has chosen a design to check. Otherwise the check is of the
  * reference implementation, and each counterexample must reproduce its own seeded bug.
@@ -55,7 +56,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * @param presets the steps and runs in each preset
  * @param divergence the failure that has ended the search, or null
  * @param nanos the elapsed time
- * @param untested further gaps, such as changed lines of a patch that never ran
+ * @param untested further gaps in coverage, such as changed lines of a patch that never ran
  */
 public record CheckReport(
         String design,
@@ -87,7 +88,10 @@ public record CheckReport(
         return ModelVerdicts.judge(overallEvidence()).verdict();
     }
 
-    /** What decides the verdict: a failure, else a core that has not passed, else the gaps in coverage, if any. */
+    /**
+     * The evidence that decides the verdict. A failure comes first, then a core whose search has not passed. Otherwise
+     * the gaps in coverage decide; no gaps mean a pass.
+     */
     private ModelEvidence overallEvidence() {
         if (hasFailed()) {
             return new Diverged(design, describeFailure());
@@ -203,8 +207,9 @@ public record CheckReport(
     }
 
     /**
-     * What the check had to reach and did not: enabled operations, the design's {@code @Sometimes} conditions and, if
-     * all presets have run, the preconditions of properties.
+     * What the check had to reach and did not. This covers enabled operations and the design's {@code @Sometimes}
+     * conditions. For the reference implementation it also covers the preconditions of properties, provided that all
+     * presets have run.
      */
     public List<String> neverReached() {
         List<String> never = new ArrayList<>(neverReached(presets, coverage, replayed.onTarget()));
@@ -235,7 +240,10 @@ public record CheckReport(
                 Presets.forRandomTests().stream().map(Preset::name).toList());
     }
 
-    /** The operations that never ran. Unless all presets have run, only those count that one of them enables. */
+    /**
+     * The operations that never ran. If only some presets have run, an operation is listed only if one of these presets
+     * enables it.
+     */
     private static List<String> operationsNeverRun(List<PresetRow> presets, Coverage coverage, boolean ranAllPresets) {
         Set<String> enabled = ranAllPresets ? Set.of() : enabledOperations(presets);
         return Ops.KINDS.stream()
@@ -261,7 +269,10 @@ public record CheckReport(
         return counts.taken() + counts.failed() > 0;
     }
 
-    /** Only tiny presets and those generated from features are known to reach every operation that they enable. */
+    /**
+     * Whether a preset is known to reach every operation that it enables. That is true of tiny presets, and of
+     * combinations of features such as {@code swap+fork}.
+     */
     private static boolean reachesAllItsOperations(PresetRow row) {
         return row.preset().startsWith("tiny-") || !Features.in(row.preset()).isEmpty();
     }
@@ -271,9 +282,11 @@ public record CheckReport(
         if (!replayed.onTarget()) {
             return List.of();
         }
-        List<String> required = neverReached();
+        List<String> reportedAsGaps = neverReached();
+        // The inner call lists all that the reference would have to reach. Keep the operations, and drop the
+        // properties.
         return neverReached(presets, coverage, /* ofDesign= */ false).stream()
-                .filter(name -> coverage.operations().containsKey(name) && !required.contains(name))
+                .filter(name -> coverage.operations().containsKey(name) && !reportedAsGaps.contains(name))
                 .toList();
     }
 

@@ -36,6 +36,7 @@ public final class CheckText {
             return scope;
         }
         Replayed replayed = report.replayed();
+        // onTarget() is true if the user has chosen a design. Otherwise the check also tests itself on the seeded bugs.
         if (!replayed.onTarget()) {
             int bugs = replayed.bugs().size();
             String caught = replayed.caught() == bugs ? "all " : replayed.caught() + " of ";
@@ -68,7 +69,7 @@ public final class CheckText {
                 + (parts.isEmpty() ? "no run has ended" : String.join(", ", parts)) + "; seed " + report.seed();
     }
 
-    /** The coverage tables and the inventory, for --verbose. */
+    /** The coverage tables, and a list of what each part of the check has covered, for --verbose. */
     public static List<String> details(CheckReport report) {
         CheckText text = new CheckText(report);
         text.addPresets();
@@ -80,6 +81,7 @@ public final class CheckText {
             List<String> never = report.neverReached();
             text.addSection("never reached", never);
             List<String> unmet = report.neverMet();
+            // Skip this section if the previous one has already named all of these properties.
             if (!never.containsAll(unmet)) {
                 text.addSection("preconditions not met", unmet);
             }

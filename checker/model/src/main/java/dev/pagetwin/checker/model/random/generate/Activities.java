@@ -281,7 +281,7 @@ final class Activities extends KernelGoals {
             case MIGRATE_AND_UNDO -> withMigrationEntries(head, copy(m, head).then(step(new Migrate.Undo(head))));
             case SPLIT ->
                 m.folio(head).large()
-                        ? withMigrationEntries(head, step(new Split(head, /* busy= */ false, 0, /* uneven= */ false)))
+                        ? withMigrationEntries(head, step(new Split(head, /* busy= */ false, /* into= */ 0, /* uneven= */ false)))
                         : Goal.REACHED;
             default -> Goal.REACHED;
         };

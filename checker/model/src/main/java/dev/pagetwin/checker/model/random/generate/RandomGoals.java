@@ -43,17 +43,26 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * "swap this folio out", that yields its next step for each state. {@link KernelGoals} knows how the kernel carries
  * such actions out. This class adds what user programs do, and makes the kernel's choices at random.
  *
- * <p>Three inherited helpers recur. {@code first} returns the first enabled one of some steps. {@code step} is the goal
- * of taking that one step. {@code finish} is the goal of finishing the work in progress.
+ * <p>The code relies on these inherited helpers:
+ *
+ * <ul>
+ *   <li>{@code first(m, a, b)} returns the first of the steps {@code a} and {@code b} that the state allows, or null.
+ *   <li>{@code step(a, b)} is the goal that takes that first allowed step, and then ends.
+ *   <li>{@code finish()} is the goal of finishing the work in progress.
+ * </ul>
+ *
+ * <p>{@link Goal#REACHED} is the goal without steps, and so means "do nothing".
  */
 final class RandomGoals extends KernelGoals {
     /** The largest number of tagged granules in a striped page: see {@link #stripes}. */
     private static final int MOST_STRIPES = 16;
 
-    /** Similar pages differ only in so many adjacent granules. */
+    /** The number of adjacent granules that {@link #similarPage} tags. */
     private static final int DIFFERING_GRANULES = 4;
 
-    /** An injected failure hits one of at most so many allocations for each page of the folio that is saved. */
+    /**
+     * An injected failure hits one of the first allocations of a save: at most this many for each page of the folio.
+     */
     private static final int ALLOCATIONS_PER_PAGE = 4;
 
     /** The patterns of tags that one step can store. A heap divides the page into objects, each with a tag. */
@@ -69,7 +78,7 @@ final class RandomGoals extends KernelGoals {
         HEAP_OF_ANY_SCALE
     }
 
-    /** A pattern is drawn from this list, so one that is listed more often is more likely. */
+    /** A pattern is drawn from this list, so a pattern that is listed more often is more likely. */
     private static final List<StoredPattern> WEIGHTED_PATTERNS = List.of(
             StoredPattern.ONE_GRANULE,
             StoredPattern.WHOLE_PAGE,
@@ -110,14 +119,17 @@ final class RandomGoals extends KernelGoals {
         this.objectsOfCommonPage = 1 + random.nextInt(preset.bounds().granules());
     }
 
-    /** Allocates from {@code count} frames or slots. A freed one is either reused at once (stride 0), or not (1). */
+    /**
+     * Allocates from {@code count} frames or slots. With stride 0, a freed frame or slot is reused at once. With stride
+     * 1, allocation moves on to the next.
+     */
     private static Placement randomPlacement(int count, RandomNumbers random) {
         return new Placement(count, /* first= */ random.nextInt(count), /* stride= */ random.nextInt(2));
     }
 
     /**
      * Picks a random mapped address, and a goal that suits what is there. The special cases come first, each with some
-     * chance. The rest get a read, a write, a migration or a swap-out.
+     * chance. Otherwise the goal is a read, a write, a migration or a swap-out.
      */
     Goal randomGoal(Machine m) {
         MmId mm = random.pick(m.mms().keys());
@@ -173,9 +185,10 @@ final class RandomGoals extends KernelGoals {
 
     /** If the page's VMA has no tags, half of the time enables them for this page alone and writes to it. */
     private Goal tagOnePage(Machine m, MmId mm, Va va) {
-        return m.mm(mm).vmas().at(va).mte() || random.nextBoolean()
+        boolean hasTags = m.mm(mm).vmas().at(va).mte();
+        return hasTags || random.nextBoolean()
                 ? Goal.REACHED
-                : step(new Mprotect(mm, va, 1, Prot.RW, /* mte= */ true))
+                : step(new Mprotect(mm, va, /* len= */ 1, Prot.RW, /* mte= */ true))
                         .then(finish())
                         .then(write(mm, va));
     }
@@ -201,6 +214,7 @@ final class RandomGoals extends KernelGoals {
             return Goal.REACHED;
         }
         Goal clean = step(new Batch.Free(mm, va));
+        // Sometimes touch the page afterwards, so that its PTE is clean but young.
         return preset.isOn("age") && random.oneIn(4) ? clean.then(step(new Age.Touch(mm, va))) : clean;
     }
 
@@ -245,6 +259,7 @@ final class RandomGoals extends KernelGoals {
         if (page == null || !m.managed() || !preset.isOn("tagged-alloc") || random.nextBoolean()) {
             return fault;
         }
+        // Prefer the allocation that waits. If the state does not allow it, take the ordinary fault.
         return first(m, new TaggedAlloc.Large(fault.mm(), fault.va(), fault.order(), page), fault);
     }
 
@@ -253,7 +268,7 @@ final class RandomGoals extends KernelGoals {
     /**
      * Stores tags in a random pattern. Most pages get the pattern of a heap of objects. About a quarter get the same
      * heap, as the pages of one slab cache would. The others get a long range of one tag, a single tag, stripes, or
-     * tags that differ from other pages' in only a few granules.
+     * tags in only a few fixed granules.
      */
     private Goal storeTags(MmId mm, Va va) {
         int granules = preset.bounds().granules();
@@ -350,10 +365,10 @@ final class RandomGoals extends KernelGoals {
      * @param failing gives the failing allocations of each save
      */
     Goal swapOut(Pfn page, Supplier<Op.Alloc> failing) {
-        Goal plain = swapOut(page);
+        Goal withoutFailures = swapOut(page);
         return m -> {
-            Op op = plain.next(m);
-            // Only a step that saves tags, and that is still enabled with a failure, can have one.
+            Op op = withoutFailures.next(m);
+            // Inject a failure only into a step that saves tags, and only if the specification allows it to fail here.
             if (op instanceof SavesTags save && first(m, save.withTagalloc(Op.Alloc.FAILS)) != null) {
                 return withFailures(save, failing.get(), m);
             }
@@ -362,8 +377,8 @@ final class RandomGoals extends KernelGoals {
     }
 
     /**
-     * Injects the failure into a save. If the design must match the reference exactly, a failure of an allocation that
-     * the reference never makes is left out.
+     * Injects the failure into a save. There is one exception. If the design must match the reference exactly, and the
+     * reference never reaches the failing allocation, the save runs without a failure.
      */
     private Op withFailures(SavesTags save, Op.Alloc failing, Machine m) {
         Op op = save.withTagalloc(failing);
@@ -371,9 +386,13 @@ final class RandomGoals extends KernelGoals {
         return mayInject ? op : save.withTagalloc(Op.Alloc.OK);
     }
 
-    /** Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few for each page. */
+    /**
+     * Draws which allocation of a save fails, and whether later ones fail too. Most saves make a few allocations for
+     * each page.
+     */
     static Op.Alloc anyFailure(Bounds bounds, RandomNumbers random) {
-        int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE << bounds.order());
+        int folioPages = 1 << bounds.order();
+        int most = Math.min(Op.Alloc.MAX_NTH, ALLOCATIONS_PER_PAGE * folioPages);
         return new Op.Alloc(random.ofAnyScale(most), random.nextBoolean());
     }
 

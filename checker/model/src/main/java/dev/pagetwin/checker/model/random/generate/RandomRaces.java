@@ -31,26 +31,30 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 record RandomRaces(RandomNumbers random) {
     /**
-     * The rates from which a run with busy locks draws one: one step in so many gets a lock race. Some bugs need
-     * several in a row.
+     * A run with busy locks draws a number n from this list, and one step in n then gets a lock race. The rates are
+     * high because some bugs need several lock races in a row.
      */
     private static final List<Integer> LOCK_RACE_ONE_IN = List.of(1, 2, 4);
 
     /** One in so many PTE races is with a lockless reader, not with hardware. */
     private static final int READER_ONE_IN = 4;
 
-    /** Hardware races with one of the first so many writes: about as many as unfolding a block and changing it take. */
+    /**
+     * Hardware races with one of a step's first PTE writes, up to this many. Unfolding a contpte block and changing it
+     * takes about that many writes.
+     */
     private static final int WRITES = 6;
 
-    /** Hardware races with one of the first so many reads. */
+    /** Hardware races with one of a step's first PTE reads, up to this many. */
     private static final int READS = 24;
 
-    /** Returns the step, perhaps with a race on a PTE near one that the step changes. */
+    /** Returns the step, perhaps with a race. The race hits a PTE in a contpte block that the step changes. */
     Op addTo(Op op, Machine before) {
         // A step with a race is compared in full, which costs much in a large machine.
         boolean getsRace = ModelSize.isLarge(before.bounds())
                 ? random.oneIn(ModelSize.stepsPerComparison(before.bounds()))
                 : !random.oneIn(3);
+        // A step keeps a race that it already has. A rejected step (guard() is not null) changes no PTE.
         if (!getsRace || op instanceof Raced || op.guard(before) != null) {
             return op;
         }
@@ -75,7 +79,10 @@ record RandomRaces(RandomNumbers random) {
                 .toList();
     }
 
-    /** Draws a race on a PTE in the block of a changed one. Null if hardware would have no bit to set there. */
+    /**
+     * Draws a race on a PTE in the same contpte block as {@code changed}. Null if hardware would have no bit to set
+     * there.
+     */
     private @Nullable PteRace raceNear(Machine before, Machine after, MmId mm, Va changed) {
         List<Va> block = PteRace.blockAround(before.bounds(), changed);
         Va va = random.pick(List.of(changed, block.get(0), block.get(block.size() - 1), random.pick(block)));
@@ -88,14 +95,16 @@ record RandomRaces(RandomNumbers random) {
         if (random.oneIn(READER_ONE_IN)) {
             boolean beforeWrite = random.oneIn(3);
             int accessesOfBlock = 2 * block.size();
+            // The race comes just before the step's PTE write or read with this number, counted from 1.
             int number = 1 + (beforeWrite ? random.nextInt(accessesOfBlock + 1) : random.ofAnyScale(accessesOfBlock));
             return new PteRace(RacingAccess.GUP, mm, va, beforeWrite, number);
         }
         if (!canBecomeDirty && !canBecomeYoung) {
             return null;
         }
-        RacingAccess access =
-                canBecomeDirty && !(canBecomeYoung && random.oneIn(4)) ? RacingAccess.STORE : RacingAccess.LOAD;
+        // A store makes the PTE dirty, and a load makes it young. If both are possible, one race in four is a load.
+        boolean isLoad = !canBecomeDirty || (canBecomeYoung && random.oneIn(4));
+        RacingAccess access = isLoad ? RacingAccess.LOAD : RacingAccess.STORE;
         // Most races come just before a write, since that is after all the reads on which the written value depends.
         boolean beforeWrite = !random.oneIn(6);
         return new PteRace(access, mm, va, beforeWrite, random.ofAnyScale(beforeWrite ? WRITES : READS));
@@ -103,9 +112,11 @@ record RandomRaces(RandomNumbers random) {
 
     /** Gives one step in {@code oneIn} a busy lock. Mostly its first trylock fails, since most steps have only one. */
     private Op addLockRaceTo(Op op, int oneIn) {
-        return op instanceof Raced || !random.oneIn(oneIn)
-                ? op
-                : new Raced(op, new LockRace(random.nextBoolean() ? 1 : random.ofAnyScale(BusyLock.MOST_TRYLOCKS)));
+        if (op instanceof Raced || !random.oneIn(oneIn)) {
+            return op;
+        }
+        int failingTrylock = random.nextBoolean() ? 1 : random.ofAnyScale(BusyLock.MOST_TRYLOCKS);
+        return new Raced(op, new LockRace(failingTrylock));
     }
 
     /**
@@ -114,6 +125,7 @@ record RandomRaces(RandomNumbers random) {
     static void enableIn(LiveRun run, RandomNumbers random) {
         // After a busy lock, a design may defer freeing, which hides leaks. So half of the runs have no busy locks.
         boolean hasBusyLocks = run.triesLocks() && random.nextBoolean();
+        // A run that compares only the results of steps gets no races.
         if (run.twin().comparison() == Compare.RESULTS) {
             return;
         }

@@ -13,7 +13,7 @@ import java.util.List;
 
 /**
  * A random run of some dozen steps on a small machine. It either takes random steps from boot, or varies an
- * <em>original</em>: the steps of a seeded bug's counterexample or of an earlier run.
+ * <em>original</em>: the steps of an earlier run, or of the counterexample of a seeded (deliberately planted) bug.
  */
 public final class ShortRun {
     private static final int STEPS_AFTER_ORIGINAL = 24;
@@ -25,7 +25,10 @@ public final class ShortRun {
     private final RandomGoals goals;
     private final boolean testsRejections;
 
-    /** @param testsRejections whether the implementation must also show that it rejects what the specification does */
+    /**
+     * @param testsRejections whether the implementation must also show that it rejects the steps that the specification
+     *     rejects
+     */
     public ShortRun(Generator generator, LiveRun run, long seed, boolean testsRejections) {
         this.run = run;
         this.random = RandomNumbers.of(seed);
@@ -69,7 +72,8 @@ public final class ShortRun {
     }
 
     /**
-     * Takes a few random steps. Finishes the calls that they begin, or their processes could not follow the original.
+     * Takes a few random steps. Then finishes any call that these steps have begun, because a process that is in a call
+     * could not take the original's next steps.
      */
     private void insertSteps() {
         Machine before = run.machine();
@@ -82,8 +86,9 @@ public final class ShortRun {
     }
 
     /**
-     * Takes those of the original's steps that are enabled, and drops half of their races. After most faults and tag
-     * stores it stores random tags: a shrunk run has hardly any tags, so a bug would have none to lose.
+     * Takes the original's steps, and skips any that the specification rejects. A step with a race loses the race half
+     * of the time. After most faults and tag stores, random tags are stored too. The original may be a shrunk run with
+     * hardly any tags, in which a bug would have no tags to lose.
      */
     private void follow(List<Op> steps) {
         for (Op op : steps) {

@@ -24,8 +24,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Each component is one dimension of a table of test cases, and one situation is a <em>row</em> of that table. There
  * are too many rows to run, so {@link #covering} picks a few by pairwise testing: see {@link Pairs}.
  *
- * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}). Those
- * are reached by <em>activities</em>, such as a whole read or swap-out: see {@link Activities}.
+ * <p>A situation also builds its machine ({@link #bounds}) and the states in which races begin ({@link #starts}). These
+ * states are reached by <em>activities</em>, such as a whole read or swap-out: see {@link Activities}.
  *
  * @param device the kind of swap device
  * @param neighbour where the neighbour is, if {@code tagging} says that there is one. The neighbour is a second folio,
@@ -42,7 +42,7 @@ record Situation(
 
     /**
      * Whether tag storage is fixed or dynamic. A block of dynamic storage has two frames here, and the constant says
-     * which of them held ordinary data just before.
+     * which of them held ordinary data before the block was needed for tags.
      */
     enum TagStorage {
         STATIC,
@@ -122,7 +122,10 @@ record Situation(
         }
     }
 
-    /** Picks a few of the rows whose machine applies, such that each possible pair of values occurs in one of them. */
+    /**
+     * Picks a few rows that together contain every possible pair of values. Only rows whose machine passes
+     * {@code applies} are considered.
+     */
     static List<Situation> covering(Predicate<Bounds> applies) {
         List<Situation> rows = new ArrayList<>();
         for (Memory memory : Memory.values()) {
@@ -133,7 +136,7 @@ record Situation(
             }
         }
         rows.removeIf(row -> !applies.test(row.bounds()));
-        return Pairs.choose(rows, row -> row.pairs(List.of()));
+        return Pairs.choose(rows, row -> row.pairs(/* further= */ List.of()));
     }
 
     /**
@@ -174,16 +177,19 @@ record Situation(
      * The pairs of values that a run in this row tests. A pair is a list of two, such as {@code [SHMEM, ASYNC]}, and is
      * only compared for equality.
      *
-     * <p>An obstacle ends calls before most other values matter, so a row with one counts only the pairs that contain
-     * the obstacle. Two combinations of values take code paths of their own: a {@link #isPlain plain} page on each kind
-     * of device, and an untagged page with dynamic tag storage. Each counts as an extra value, for which a string
-     * stands.
+     * <p>An obstacle ends calls before most other values matter, so a row with an obstacle counts only the pairs that
+     * contain the obstacle.
+     *
+     * <p>Two combinations of values take code paths of their own. The first is the simplest page (see {@link #isPlain})
+     * on each kind of device. The second is an untagged page with dynamic tag storage. Each combination is added as an
+     * extra value, in the form of a descriptive string.
      *
      * @param further the run's values in further dimensions, which are paired too
      */
     List<List<Object>> pairs(List<Object> further) {
         List<Object> values = new ArrayList<>(values());
         values.addAll(further);
+        // A row with both obstacles counts only for that combination.
         if (obstacle == Obstacle.PROT_NONE_AND_PIN) {
             return List.of(List.of(Obstacle.PROT_NONE, Obstacle.PIN));
         }
@@ -209,7 +215,10 @@ record Situation(
         return pairs;
     }
 
-    /** Whether this is a private page with tags on a machine without anything else. */
+    /**
+     * Whether this is the simplest situation: a private page with tags, fixed tag storage, no neighbour and no
+     * obstacle.
+     */
     boolean isPlain() {
         return obstacle == Obstacle.NONE
                 && memory == Memory.PRIVATE
@@ -238,7 +247,7 @@ record Situation(
     }
 
     /**
-     * The machine. It has a second process only without a neighbour, since the two together would make four times as
+     * Builds the machine. It has either a neighbouring folio or a second process. Having both would make four times as
      * many cases.
      */
     Bounds bounds() {
@@ -272,8 +281,8 @@ record Situation(
     }
 
     /**
-     * The distinct states that up to {@code length} activities reach from a freshly written folio. The obstacle is
-     * added to each at the end.
+     * Lists the distinct start states. Each is reached by writing to the folio, applying up to {@code length}
+     * activities, and finally adding the obstacle.
      */
     List<Start> starts(Bounds bounds, Activities activities, int length) {
         Map<Machine, Start> starts = new LinkedHashMap<>();
@@ -301,15 +310,15 @@ record Situation(
     }
 
     /**
-     * The state after the folio and its neighbour are written. The folio ends the mapped range, and the neighbour
-     * begins it.
+     * The state after the folio and its neighbour are written. The folio lies at the end of the mapped range, and the
+     * neighbour at its start.
      */
     private Start written(Bounds bounds, Activities activities) {
         int folioPages = 1 << bounds.order();
         int range = bounds.vas() / 2;
         boolean allHaveTags = tagging == Tagging.TAGGED || tagging == Tagging.TAGGED_BESIDE_TAGGED;
         Op mmap = activities.mmap(FIRST_MM, allHaveTags);
-        Start start = new Start(mmap.step(Machine.boot(bounds)).machine(), List.of(mmap), List.of());
+        Start start = new Start(mmap.step(Machine.boot(bounds)).machine(), List.of(mmap), /* history= */ List.of());
         // Write to the last page of each folio. If only one folio has tags, mprotect enables them afterwards.
         for (int page = folioPages - 1; page < range; page += folioPages) {
             Va va = Va.of(page);

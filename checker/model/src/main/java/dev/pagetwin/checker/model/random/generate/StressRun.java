@@ -41,7 +41,7 @@ import java.util.List;
  *       some rounds while allocations fail.
  *   <li><em>Disturb</em>: fork and end children, perhaps move the range, and take bursts of random steps.
  *   <li><em>Drain</em>: discard, read or rewrite all or about half of the pages.
- *   <li>If tag storage is dynamic, let ordinary data use its idle blocks.
+ *   <li>If tag storage is dynamic, let ordinary data use the blocks of storage that hold no tags.
  * </ol>
  *
  * <p>{@code run.reach(goal)} takes the steps of one of the {@link RandomGoals}. {@code cleanup.call(step)} makes the
@@ -60,15 +60,15 @@ public final class StressRun {
     private static final int ROUNDS_PER_FULL_TEARDOWN = 4;
 
     /**
-     * {@link Pressure#EACH_NTH} fails at most so many allocations in turn. Each failed save starts over, so the cost is
-     * quadratic. A <em>save</em> is the design's saving of a folio's tags at swap-out.
+     * The most allocations that {@link Pressure#EACH_NTH} fails in turn for one folio. After each failure the design
+     * starts saving the folio's tags again, so the cost is quadratic.
      */
     private static final int MOST_FAILURES = 64;
 
-    /** Frames or slots are spread out only if the stride would be at least this. */
+    /** Allocations are spread over all frames or slots only if they would be at least this far apart. */
     private static final int MIN_SPREADING_STRIDE = 8;
 
-    /** A drain that rewrites memory migrates at most about so many pages of each process, and discards the rest. */
+    /** A drain that rewrites memory migrates at most about this many pages of each process, and discards the rest. */
     private static final int MIGRATIONS_PER_DRAIN = 32;
 
     /** What the drain phase of a round does to the pages. */
@@ -88,7 +88,10 @@ public final class StressRun {
         NONE,
         /** From some page on, every allocation fails. */
         LASTING,
-        /** Each save fails at its first allocation, then at its second, and so on until it reaches no further one. */
+        /**
+         * Saving a folio's tags fails at the first allocation, is retried and fails at the second, and so on until it
+         * succeeds.
+         */
         EACH_NTH
     }
 
@@ -141,8 +144,9 @@ public final class StressRun {
     }
 
     /**
-     * The allocation policy for {@code count} frames or slots. If there are far more of them than pages, a stride of a
-     * power of two spreads the pages over them all. Otherwise the pages are packed.
+     * The allocation policy for {@code count} frames or slots. If {@code count} is far larger than {@code pages},
+     * successive allocations lie a power of two apart, so that they spread over the whole range. Otherwise the pages
+     * are packed.
      */
     private static Placement placement(int count, int pages, RandomNumbers random) {
         // About count / pages, rounded up to a power of two.
@@ -199,8 +203,8 @@ public final class StressRun {
     // ---- filling
 
     /**
-     * Chooses how allocations fail, and populates the range. Lasting pressure keeps swap from filling, so the first
-     * round has none.
+     * Chooses how allocations fail, and populates the range. {@link Pressure#LASTING} keeps swap from filling, so the
+     * first round never uses it.
      */
     private void fill(int round) {
         pressure = random.oneIn(3) ? Pressure.EACH_NTH : Pressure.NONE;
@@ -212,7 +216,7 @@ public final class StressRun {
         pressure = Pressure.NONE;
     }
 
-    /** Writes to each page of the range that is neither resident nor in swap. */
+    /** Writes to each page of the range that is not yet resident or in swap. */
     private void populate() {
         List<Va> addresses = new ArrayList<>(bounds.vaIds().subList(rangeStart, rangeStart + size.pages()));
         if (size.fillsSwap() && random.oneIn(3)) {
@@ -235,6 +239,7 @@ public final class StressRun {
      */
     private void repairVma(Va va) {
         Va first = Va.of(alignDown(va.index(), bounds.contPtes()));
+        // The address space may end within the block.
         for (int i = 0; i < bounds.contPtes() && bounds.inRange(first, i + 1); i++) {
             Vma vma = run.machine().mm(parent).vmas().get(first.plus(i));
             if (vma == null) {
@@ -253,8 +258,9 @@ public final class StressRun {
         if (page == null || !size.fillsSwap()) {
             return;
         }
+        // The loop also stops at the end of the address space.
         for (int i = 1; i < run.machine().folio(page).pages() && bounds.inRange(va, i + 1); i++) {
-            boolean isWritableWithoutFault = new Store(mm, va.plus(i), 0).guard(run.machine()) == null;
+            boolean isWritableWithoutFault = new Store(mm, va.plus(i), /* data= */ 0).guard(run.machine()) == null;
             if (isWritableWithoutFault) {
                 run.reach(goals.write(mm, va.plus(i)));
             }
@@ -262,7 +268,10 @@ public final class StressRun {
         swapOutAll();
     }
 
-    /** Swaps out every folio. One that the design refuses to save is discarded, since its frame is needed. */
+    /**
+     * Swaps out every folio. If the design fails to save a folio's tags, the folio is discarded, since its frame is
+     * needed.
+     */
     private void swapOutAll() {
         for (Pfn page : run.machine().folios().keys()) {
             swapOut(page);
@@ -274,9 +283,13 @@ public final class StressRun {
 
     /** Swaps out one folio, with the allocation failures that the current {@link Pressure} calls for. */
     private void swapOut(Pfn page) {
-        if (pressure == Pressure.LASTING && savesBeforePressure-- <= 0) {
-            run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
-            return;
+        if (pressure == Pressure.LASTING) {
+            boolean hasPressureBegun = savesBeforePressure <= 0;
+            savesBeforePressure--;
+            if (hasPressureBegun) {
+                run.reach(goals.swapOut(page, () -> Op.Alloc.FAILS));
+                return;
+            }
         }
         boolean laterOnesFailToo = random.nextBoolean();
         if (pressure == Pressure.EACH_NTH) {
@@ -285,7 +298,10 @@ public final class StressRun {
         run.reach(goals.swapOut(page));
     }
 
-    /** Tries to swap out a folio with the first allocation failing, then the second, until no failure is reached. */
+    /**
+     * Tries to swap out a folio with the first allocation failing, then with the second, and so on. Stops when the
+     * swap-out succeeds, or ends before the failing allocation.
+     */
     private void failEachAllocationInTurn(Pfn page, boolean laterOnesFailToo) {
         for (int nth = 1; nth <= MOST_FAILURES; nth++) {
             Op.Alloc failing = new Op.Alloc(nth, laterOnesFailToo);
@@ -352,7 +368,7 @@ public final class StressRun {
         SwapDeviceId device = random.pick(bounds.deviceIds());
         boolean swapoff = drain == Drain.SWAPOFF && size.fillsSwap() && cleanup.call(new Swapoff(device));
         // The final cleanup would unmap resident memory in one call, so the last round drains all of it piece by piece.
-        // Swap needs no such help: the cleanup reads it back page by page.
+        // A run that fills swap does not need this, because the cleanup reads swap back page by page.
         boolean emptiesMemory = !size.fillsSwap() && isLast;
         // Discarding all of swap would leave no saved tags to read back and check.
         boolean leavesPagesToRead = size.fillsSwap() && drain == Drain.DISCARD;
@@ -387,8 +403,8 @@ public final class StressRun {
     }
 
     /**
-     * Lets ordinary data use idle blocks of tag storage. A drain seldom leaves a block idle, since one tagged page of
-     * any process keeps it in use. So some rounds free everything first.
+     * Lets ordinary data use the blocks of tag storage that hold no tags. A drain seldom empties a block, since one
+     * tagged page of any process keeps the block in use. So some rounds free everything first.
      */
     private void giveTagStorageToData(int round) {
         boolean hasDynamicTagStorage = run.machine().managed();
@@ -411,7 +427,7 @@ public final class StressRun {
                 cleanup.call(new Exit(mm));
             }
         }
-        // Teardown spares only the last process, and the stress run needs the parent.
+        // tearDown() ends all processes but one. The parent must survive, so call it only if the parent is alone.
         if (run.machine().mms().size() == 1) {
             cleanup.tearDown();
         }
@@ -433,22 +449,28 @@ public final class StressRun {
         return addresses;
     }
 
-    /** Drains so many resident pages at an address: now and then by migrating, and otherwise by discarding them. */
+    /**
+     * Drains {@code pages} resident pages from an address on: now and then by migrating, and otherwise by discarding
+     * them.
+     */
     private void drainMemory(Drain drain, MmId mm, Va va, int pages) {
         Pfn page = run.machine().mm(mm).page(va);
         if (drain == Drain.REWRITE && page != null && random.oneIn(1 + size.pages() / MIGRATIONS_PER_DRAIN)) {
             run.reach(goals.migrate(page));
             cleanup.finishCalls();
-        } else if (run.machine().mm(mm).firstPopulated(va, va.plus(pages - 1)) != null) {
+        } else if (hasAnyPte(mm, va, pages)) {
             if (pages > 1 && !random.oneIn(4)) {
                 run.reach(goals.perhapsClean(mm, va));
-                // One page goes first, which breaks its block or folio up.
+                // Discard one page first, which breaks up its contpte block or folio.
                 cleanup.discard(mm, va.plus(random.nextInt(pages)), 1);
             }
             cleanup.discard(mm, va, pages);
         }
     }
 
+    private boolean hasAnyPte(MmId mm, Va first, int pages) {
+        return run.machine().mm(mm).firstPopulated(first, first.plus(pages - 1)) != null;
+    }
     /** Drains one page of a run that fills swap. If all frames are in use, it first frees them. */
     private void drainSwap(Drain drain, MmId mm, Va va) {
         if (run.machine().folios().size() == bounds.pages()) {

@@ -19,7 +19,7 @@ import java.util.function.ToIntFunction;
  *
  * @param pages the number of pages that the stress run fills
  * @param steps the length to aim for. The run fills and drains its pages in rounds: at least two, and more until it has
- *     taken so many steps
+ *     taken this many steps
  */
 public record StressSize(Preset preset, int pages, int steps) {
     /** The start of the name of each stress run's preset. */
@@ -37,7 +37,10 @@ public record StressSize(Preset preset, int pages, int steps) {
     /** Enough frames for a few races, since a stress run swaps each page out before it touches the next. */
     private static final int FEW_FRAMES = 6;
 
-    /** The first frames that a region of tagged memory may have. All but 0 are off the alignment of its blocks. */
+    /**
+     * The frames at which a region of tagged memory may start. The values other than 0 are deliberately not aligned to
+     * the region's blocks.
+     */
     private static final List<Integer> REGION_STARTS = List.of(0, 2, 16);
 
     /** The optional groups of operations that the random steps of a stress run may use. */
@@ -68,11 +71,11 @@ public record StressSize(Preset preset, int pages, int steps) {
      * <ul>
      *   <li>Machines at a limit. Each is large in one way only, since it would otherwise be too slow. Its counts lie
      *       just above a power of two, where tables and fields overflow.
-     *   <li>Machines of medium size for swap, contpte and tag storage. They cover each pair of values of their
-     *       dimensions.
+     *   <li>Machines of medium size for swap, contpte and tag storage. Their parameters (dimensions) are combined by
+     *       pairwise testing; see {@link Pairs}.
      * </ul>
      *
-     * @param lap from 0. Each lap has other combinations, and every second one doubles some limits
+     * @param lap from 0. Each lap has other combinations, and every second lap doubles some limits
      */
     public static List<StressSize> ofLap(long lap) {
         RandomNumbers random = RandomNumbers.of(lap);
@@ -103,29 +106,30 @@ public record StressSize(Preset preset, int pages, int steps) {
 
     /**
      * The machines that are large in one way. {@code withSizes} takes processes, addresses and swap slots, and
-     * {@code withPages} takes frames. A machine with "history" in its name is small, but is run for many steps.
+     * {@code withPages} takes frames. {@code withOrder} sets the largest folio order, and {@code withCont} the PTEs in
+     * a contpte block. A machine with "history" in its name is small, but is run for many steps.
      *
      * @param scale 1 or 2; multiplies some of the counts
      */
     private static List<StressSize> atLimits(RandomNumbers random, int scale) {
-        Bounds base = base(random.oneIn(3), random.oneIn(3));
+        Bounds base = base(/* slotCache= */ random.oneIn(3), /* async= */ random.oneIn(3));
         Bounds contpte = base.withGranules(FEW_GRANULES);
         return List.of(
-                sized("full-swap", base.withSizes(2, 640, 320), /* pages= */ 300, /* steps= */ 4500),
-                sized("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
-                sized("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
-                sized("high-numbers", base.withSizes(2, Va.MAX, 3 << 15), /* pages= */ 24, /* steps= */ 100),
-                sized(
+                newSize("full-swap", base.withSizes(2, 640, 320), /* pages= */ 300, /* steps= */ 4500),
+                newSize("history", base.withSizes(2, 12, 8), /* pages= */ 6, /* steps= */ 40_000),
+                newSize("processes", base.withSizes(Bounds.MAX_MMS, 4, 16), /* pages= */ 3, /* steps= */ 1200),
+                newSize("high-numbers", base.withSizes(2, Va.MAX, 3 * 32_768), /* pages= */ 24, /* steps= */ 100),
+                newSize(
                         "many-pages",
                         base.withSizes(1, 1200 * scale, 2048 * scale),
                         /* pages= */ 1200 * scale,
                         /* steps= */ 100),
-                sized(
+                newSize(
                         "contpte-history",
                         contpte.withPages(48).withSizes(3, 48, 16).withOrder(4).withCont(16),
                         /* pages= */ 32,
                         /* steps= */ 4000 * scale),
-                sized(
+                newSize(
                         "contpte-blocks",
                         contpte.withPages(1152)
                                 .withSizes(1, 1152, 16)
@@ -133,12 +137,12 @@ public record StressSize(Preset preset, int pages, int steps) {
                                 .withCont(16),
                         /* pages= */ 1152,
                         /* steps= */ 200),
-                sized(
+                newSize(
                         "contpte-16k",
                         contpte.withPages(384).withSizes(2, 384, 1).withOrder(7).withCont(128),
                         /* pages= */ 256,
                         /* steps= */ 100),
-                sized(
+                newSize(
                         "full-tag-blocks",
                         withTagStorage(
                                         base.withSizes(1, 544, 4),
@@ -148,7 +152,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                                 .withOrder(5),
                         /* pages= */ 544,
                         /* steps= */ 200),
-                sized(
+                newSize(
                         "tag-block-history",
                         withTagStorage(
                                         base.withSizes(2, 8, 4),
@@ -158,7 +162,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                                 .withOrder(1),
                         /* pages= */ 6,
                         /* steps= */ 4000 * scale),
-                sized(
+                newSize(
                         "many-tag-blocks",
                         withTagStorage(
                                 base.withSizes(1, 72, 4),
@@ -194,7 +198,7 @@ public record StressSize(Preset preset, int pages, int steps) {
             boolean isAsync = choice[8] == 1;
             int nextMultipleOf32 = (pages / 32 + 1) * 32;
             int slots = hasSpareSlots ? 4096 : nextMultipleOf32;
-            int framesOfThreeFolios = 3 << order;
+            int framesOfThreeFolios = 3 * (1 << order);
             int frames = hasSpareFrames ? pages + 16 : Math.max(FEW_FRAMES, framesOfThreeFolios);
             Bounds bounds = base(hasSlotCache, isAsync)
                     .withPages(frames)
@@ -204,7 +208,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                     .withOrder(order)
                     .withDevices(devices);
             number++;
-            sizes.add(sized("swap-" + number, bounds, pages, /* steps= */ 1200));
+            sizes.add(newSize("swap-" + number, bounds, pages, /* steps= */ 1200));
         }
     }
 
@@ -227,7 +231,7 @@ public record StressSize(Preset preset, int pages, int steps) {
                     .withOrder(Integer.numberOfTrailingZeros(folioPages))
                     .withCont(blockPtes);
             number++;
-            sizes.add(sized("contpte-" + number, bounds, pages, /* steps= */ 300));
+            sizes.add(newSize("contpte-" + number, bounds, pages, /* steps= */ 300));
         }
     }
 
@@ -246,12 +250,12 @@ public record StressSize(Preset preset, int pages, int steps) {
             int start = isAligned ? 0 : random.pick(REGION_STARTS.subList(1, REGION_STARTS.size()));
             Bounds bounds = withTagStorage(machine, blocks, blockPages, start);
             number++;
-            sizes.add(sized("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
+            sizes.add(newSize("tag-blocks-" + number, bounds.withOrder(order), pages, /* steps= */ 2000));
         }
     }
 
     /** A size whose preset allows the operations that suit the machine. */
-    private static StressSize sized(String name, Bounds bounds, int pages, int steps) {
+    private static StressSize newSize(String name, Bounds bounds, int pages, int steps) {
         Set<String> paths = new HashSet<>(bounds.cont() > 1 ? CONTPTE_PATHS : PATHS);
         if (!bounds.regions().isEmpty()) {
             paths.addAll(Set.of("batch", "tagged-alloc"));
@@ -267,13 +271,15 @@ public record StressSize(Preset preset, int pages, int steps) {
     private static Bounds withTagStorage(Bounds bounds, int blocks, int blockPages, int start) {
         int tagPages = blocks * blockPages;
         int dataPages = tagPages * Region.RATIO;
-        return bounds.withGranules(FEW_GRANULES)
-                .withPages(start + dataPages + tagPages)
-                .withRegions(
-                        List.of(new Region(start, dataPages, start + dataPages, tagPages, blockPages, Region.RATIO)));
+        int tagStart = start + dataPages;
+        Region region = new Region(start, dataPages, tagStart, tagPages, blockPages, Region.RATIO);
+        return bounds.withGranules(FEW_GRANULES).withPages(tagStart + tagPages).withRegions(List.of(region));
     }
 
-    /** Whether the stress run fills swap. The others fill memory: contpte blocks, or blocks of tag storage. */
+    /**
+     * Whether the stress run fills swap. A run that does not fill swap fills memory: contpte blocks, or blocks of tag
+     * storage.
+     */
     public boolean fillsSwap() {
         return preset.bounds().cont() == 0 && preset.bounds().regions().isEmpty();
     }

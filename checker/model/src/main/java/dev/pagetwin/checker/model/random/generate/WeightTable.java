@@ -58,7 +58,7 @@ import java.util.Map;
 
 /** How often the generator picks each operation, relative to the others. {@link Weights} adapts these to the run. */
 final class WeightTable {
-    /** The weight of every operation that is not listed, as it needs to be neither rare nor common. */
+    /** The weight of every operation that is not listed below. */
     private static final int USUAL = 8;
 
     private static final Map<Class<? extends Op>, Integer> WEIGHTS = Map.<Class<? extends Op>, Integer>ofEntries(

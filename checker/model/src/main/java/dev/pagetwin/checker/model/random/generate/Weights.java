@@ -28,7 +28,7 @@ public final class Weights {
     /** The {@link #interest} of a step that has to wait for another task. */
     public static final int CONTENDED = 3;
 
-    /** The {@link #interest} of a step that meets a lock or a claim on a page's tags, a PTE or a slot. */
+    /** The {@link #interest} of a step that needs a page's tags, a PTE or a swap slot while another task holds it. */
     private static final int CLAIMED = 4;
 
     /** Weight multiplier, in runs that favour races, for operations that do not finish a call. */
@@ -45,11 +45,16 @@ public final class Weights {
     }
 
     /**
-     * Whether an enabled step ends one of two short race windows: a migration has allocated its destination but not yet
-     * copied to it, or mprotect has seen that a page is untagged but not yet initialised its tags.
+     * Whether an enabled step ends one of two short race windows:
+     *
+     * <ul>
+     *   <li>a migration has allocated its destination, but has not yet copied to it;
+     *   <li>mprotect has seen that a page is untagged, but has not yet initialised the page's tags.
+     * </ul>
      */
     static boolean closesRaceWindow(Op op, Machine m) {
         if (op instanceof Migrate.Unmap unmap) {
+            // The window is open if the folio that is being unmapped already has a destination.
             return m.folio(m.mm(unmap.mm()).presentAt(unmap.va()).page()).awaitsCopy();
         }
         if (op instanceof Migrate.Undo undo) {
@@ -69,7 +74,10 @@ public final class Weights {
                 continue;
             }
             Object value = arg.of(op);
-            if (value == null || value instanceof Op.Alloc alloc && alloc.injects() || Boolean.TRUE.equals(value)) {
+            boolean isPageOrSlotMissing = value == null;
+            boolean failsAllocation = value instanceof Op.Alloc alloc && alloc.injects();
+            boolean isFolioBusy = Boolean.TRUE.equals(value);
+            if (isPageOrSlotMissing || failsAllocation || isFolioBusy) {
                 return true;
             }
         }

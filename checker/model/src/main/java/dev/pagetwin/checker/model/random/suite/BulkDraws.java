@@ -28,7 +28,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
     /** How often the arguments of a call without effect are drawn again. */
     private static final int REDRAWS = 12;
 
-    /** One in so many ranges gets a random extra length, with which it may end beyond the address space. */
+    /** One in so many ranges gets a random extra length, so that it may end beyond the address space. */
     private static final int OVERLONG_ONE_IN = 12;
 
     /**
@@ -36,7 +36,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
      * likelier.
      */
     record Places(List<MmId> mms, List<Integer> addresses, List<Integer> frames, List<Integer> slots) {
-        /** Every place, with a preference for the first. */
+        /** All processes, addresses, frames and slots, each with a preference for number 0. */
         static Places anywhere(Bounds bounds) {
             return new Places(
                     mostlyFirst(bounds.mms()).stream().map(MmId::of).toList(),
@@ -47,6 +47,7 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
 
         /** The numbers below {@code count}, with 0 repeated so that it is at least a third of the list. */
         private static List<Integer> mostlyFirst(int count) {
+            // Start below zero, and turn each negative number into another 0.
             return IntStream.range(-count / 2 - 1, count)
                     .mapToObj(index -> Math.max(0, index))
                     .toList();
@@ -97,12 +98,15 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
         Kind kind = random.pick(Kind.WEIGHTED);
         Op call = call(kind);
         int redraws = random.oneIn(6) ? 0 : REDRAWS;
-        for (int i = 0; i < redraws && call.apply(m).machine() == m; i++) {
+        for (int i = 0; i < redraws && hasNoEffect(call, m); i++) {
             call = call(kind);
         }
         return call;
     }
 
+    private static boolean hasNoEffect(Op call, Machine m) {
+        return call.apply(m).machine() == m;
+    }
     private Op call(Kind kind) {
         MmId mm = random.pick(places.mms);
         int from = random.pick(places.addresses);
@@ -144,7 +148,9 @@ record BulkDraws(Bounds bounds, Places places, RandomNumbers random) {
 
     /** An mremap that shrinks the range, keeps its size or adds a page. One in six names no destination. */
     private Op mremap(MmId mm, Va va, int len) {
-        int size = Math.min(bounds.vas(), random.oneIn(3) ? 1 + random.nextInt(len) : len + random.nextInt(2));
-        return new Bulk.Mremap(mm, va, len, size, random.oneIn(6) ? null : Va.of(random.pick(places.addresses)));
+        boolean mayShrink = random.oneIn(3);
+        int newSize = mayShrink ? 1 + random.nextInt(len) : len + random.nextInt(2);
+        Va destination = random.oneIn(6) ? null : Va.of(random.pick(places.addresses));
+        return new Bulk.Mremap(mm, va, len, Math.min(bounds.vas(), newSize), destination);
     }
 }

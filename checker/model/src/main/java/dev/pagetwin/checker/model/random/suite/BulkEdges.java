@@ -22,25 +22,27 @@ import java.util.List;
 
 /**
  * A test script that makes bulk calls (whole system calls on a range of pages) across the boundaries in the
- * implementation's data structures, where loops go wrong. The boundaries are those of page table blocks, of 64-bit
- * words in the bitmap of swap slots, and of swap devices. {@link SuitePart} runs it.
+ * implementation's data structures, where loops go wrong. There are boundaries between page table blocks, between the
+ * 64-bit words of the bitmap of swap slots, and between swap devices. {@link SuitePart} runs it.
  */
 final class BulkEdges {
     private static final int RANDOM_CALLS = 10;
 
-    // All address spaces share one array of PTEs. With 42 pages each, a block starts at page 8 of mm 12 and at page 16
-    // of mm 24. So the specification stays small, and fork's source and destination have different edges.
+    // All address spaces share one array of PTEs, which is divided into blocks. With 42 pages per address space, a
+    // block starts at page 8 of mm 12 and at page 16 of mm 24. These two are the parent and the child. So the machine
+    // stays small, and a fork meets the block boundary at different addresses in its source and its destination.
     private static final int VAS = 42;
     private static final MmId PARENT = MmId.of(PageTables.BLOCK / VAS);
     private static final MmId CHILD = MmId.of(2 * PageTables.BLOCK / VAS);
 
-    /** The parent's first address in a new page table block. The child's is twice as high. */
+    /** The parent's first address in a new page table block. In the child, that address is {@code 2 * EDGE}. */
     private static final int EDGE = PageTables.BLOCK % VAS;
 
     private static final int MAPPED_PAGES = 2 * EDGE + 2;
     private static final int FRAMES = Long.SIZE + 8;
     private static final int SLOTS = Long.SIZE + 8;
     private static final int GRANULES = 3;
+    /** The highest tag, and also the highest data value. */
     private static final int HIGHEST_VALUE = 15;
 
     /** The processes, addresses, frames and slots of the random calls. Most lie at or just before a boundary. */
@@ -62,10 +64,13 @@ final class BulkEdges {
 
     private BulkEdges() {}
 
-    /** A machine with two devices of {@link #EDGE} slots, or with one that has a second word of slots. */
+    /**
+     * Draws a machine. It has either two swap devices of {@link #EDGE} slots each, or one device with more than 64
+     * slots.
+     */
     static Bounds machine(RandomNumbers random) {
         Bounds bounds = new Bounds(
-                        CHILD.index() + 1,
+                        /* mms= */ CHILD.index() + 1,
                         VAS,
                         FRAMES,
                         SLOTS,
@@ -92,6 +97,7 @@ final class BulkEdges {
      * implementation's fast loops for swap handle only untagged pages.
      */
     private static void fill(LiveRun run, RandomNumbers random) {
+        // The VMA has tags from this address on. MAPPED_PAGES means that no populated page gets tags.
         int firstTagged = random.pick(List.of(MAPPED_PAGES, MAPPED_PAGES, MAPPED_PAGES, EDGE + 2, 0));
         run.take(new Fork(MmId.of(0), PARENT));
         run.take(new Mmap(PARENT, Va.of(0), MAPPED_PAGES + 1, Prot.RW, /* mte= */ false));
@@ -100,12 +106,14 @@ final class BulkEdges {
         int end = random.pick(List.of(MAPPED_PAGES, MAPPED_PAGES, MAPPED_PAGES, 2 * EDGE, EDGE));
         int firstWithTags = Math.max(va, firstTagged);
         while (va < end) {
-            // Each piece has data of its own, so that a page in the wrong place shows.
+            // Populate the range in pieces, each with different data, so that a misplaced page is detected.
             int len = Math.min(end - va, 1 + random.nextInt(MAPPED_PAGES));
             run.take(new Bulk.Populate(PARENT, Va.of(va), len, Pfn.of(va), 1 + va % HIGHEST_VALUE));
             va += len;
             if (va < end && random.oneIn(6)) {
-                run.take(new ZeroPage.Fault(PARENT, Va.of(va++)));
+                // Sometimes map the zero page between two pieces.
+                run.take(new ZeroPage.Fault(PARENT, Va.of(va)));
+                va++;
             }
         }
         if (firstWithTags < end) {
@@ -122,9 +130,9 @@ final class BulkEdges {
     private static Op obstacle(RandomNumbers random) {
         Va va = Va.of(random.pick(PLACES.addresses()));
         return random.pick(List.<Op>of(
-                new Mlock(PARENT, va, 2),
+                new Mlock(PARENT, va, /* len= */ 2),
                 new Pin(PARENT, va, /* write= */ true),
                 new ZeroPage.Fault(PARENT, va),
-                new Large.Fault(PARENT, va, 1, Pfn.of(Long.SIZE))));
+                new Large.Fault(PARENT, va, /* order= */ 1, Pfn.of(Long.SIZE))));
     }
 }

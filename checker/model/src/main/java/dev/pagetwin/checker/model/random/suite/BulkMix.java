@@ -61,10 +61,9 @@ final class BulkMix {
     }
 
     static Bounds withTagStorage(RandomNumbers random) {
-        return machine(random)
-                .withProfile(Profile.DEFAULT)
-                .withPages(FRAMES + FRAMES / 4)
-                .withRegions(List.of(new Region(0, FRAMES, FRAMES, FRAMES / 4, /* blockPages= */ 1, /* ratio= */ 4)));
+        int tagPages = FRAMES / 4;
+        Region region = new Region(/* memStart= */ 0, FRAMES, /* tagStart= */ FRAMES, tagPages, /* blockPages= */ 1, /* ratio= */ 4);
+        return machine(random).withProfile(Profile.DEFAULT).withPages(FRAMES + tagPages).withRegions(List.of(region));
     }
 
     static void run(LiveRun run, RandomNumbers random) {
@@ -86,6 +85,7 @@ final class BulkMix {
                 cleanup.finishCalls();
             }
             run.take(draws.call(run.machine()));
+            // A Snapshot step saves and restores the implementation's state.
             run.take(round % ROUNDS_PER_SNAPSHOT == 0 ? new Bulk.Snapshot() : draws.call(run.machine()));
         }
     }
@@ -99,12 +99,13 @@ final class BulkMix {
         run.take(new Bulk.Munmap(mm, Va.of(0), VAS));
     }
 
-    /** Maps so many pages from address 0, and populates some of them with large folios or with single pages. */
+    /** Maps {@code mapped} pages from address 0, and populates some of them with large folios or with single pages. */
     private static void fillWithPrivateMemory(LiveRun run, Bounds bounds, int mapped, RandomNumbers random) {
         MmId mm = MmId.of(0);
         run.take(new Mmap(mm, Va.of(0), mapped, Prot.RW, /* mte= */ random.nextBoolean()));
         if (bounds.order() > 0 && random.nextBoolean()) {
-            // A second folio, if it fits, is in another word or bit of the implementation's tables.
+            // The first folio is always mapped. Each further folio that fits follows with a chance of one half, and
+            // tests another word or bit of the implementation's tables.
             int pages = 1 << bounds.order();
             for (int va = 0; va + pages <= mapped && (va == 0 || random.nextBoolean()); va += pages) {
                 Pfn page = Pfn.of((va + pages) % FRAMES);
@@ -130,7 +131,7 @@ final class BulkMix {
         for (int i = 0; i < pages; i++) {
             Va va = start.plus(i);
             if (!random.oneIn(3) && run.reach(goals.access(mm, va, /* write= */ true))) {
-                run.takeIfEnabled(new Stg(mm, va, /* granule= */ 0, 1 + i));
+                run.takeIfEnabled(new Stg(mm, va, /* granule= */ 0, /* tag= */ 1 + i));
                 Pfn page = run.machine().mm(mm).page(va);
                 if (page != null && random.nextBoolean()) {
                     run.reach(goals.swapOut(page));

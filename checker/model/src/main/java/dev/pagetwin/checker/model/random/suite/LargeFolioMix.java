@@ -33,7 +33,7 @@ import java.util.List;
 
 /**
  * A test script for system calls whose ranges begin and end anywhere in a row of large folios. Ordinary random runs
- * seldom test that: their machines have room for one or two folios, and their steps soon split those.
+ * seldom test that: their machines have room for one or two folios, and their steps soon split these folios.
  *
  * <p>Each round maps three new folios at a random address, perhaps forks, puts each folio into a random state, makes up
  * to three calls, and frees everything.
@@ -69,11 +69,12 @@ final class LargeFolioMix {
 
     static Bounds machine(RandomNumbers random) {
         int order = 1 + random.nextInt(2);
+        int folioPages = 1 << order;
         return new Bounds(
                         /* mms= */ 2,
                         VAS,
-                        (FOLIOS + 1) << order,
-                        FOLIOS << order,
+                        /* pages= */ (FOLIOS + 1) * folioPages,
+                        /* slots= */ FOLIOS * folioPages,
                         /* granules= */ 1,
                         /* tags= */ 16,
                         /* data= */ 2,
@@ -91,7 +92,8 @@ final class LargeFolioMix {
 
     private void playRound() {
         MmId owner = run.machine().mms().keys().get(0);
-        start = Va.of(random.nextInt(VAS / folioPages - FOLIOS + 1) * folioPages);
+        int possibleStarts = VAS / folioPages - FOLIOS + 1;
+        start = Va.of(random.nextInt(possibleStarts) * folioPages);
         fill(owner);
         if (random.nextBoolean()) {
             cleanup.call(new Fork(owner, owner.equals(PARENT) ? CHILD : PARENT));
@@ -115,7 +117,7 @@ final class LargeFolioMix {
             Va va = start.plus(first);
             Pfn page = Pfn.of(first);
             run.take(random.oneIn(3) ? new Large.Fault(mm, va, order, page) : new Pmd.Fault(mm, va, page));
-            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), /* granule= */ 0, 1 + first));
+            run.takeIfEnabled(new Stg(mm, va.plus(random.nextInt(folioPages)), /* granule= */ 0, /* tag= */ 1 + first));
         }
     }
 
@@ -126,6 +128,7 @@ final class LargeFolioMix {
         if (page == null) {
             return;
         }
+        // Choices 3 to 5 leave the folio as it is.
         int choice = random.nextInt(6);
         if (choice == 0) {
             run.takeIfEnabled(new Pin(mm, va, /* write= */ random.nextBoolean()));
@@ -133,8 +136,9 @@ final class LargeFolioMix {
             run.takeIfEnabled(new Migrate.Isolate(page));
             run.takeIfEnabled(new Pmd.Unmap(mm, first));
         } else if (choice == 2) {
-            // A part of the folio gets tags, or loses write access.
-            cleanup.call(new Mprotect(mm, va, 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
+            // Give one page of the folio tags, and perhaps make it read-only. Then split the PMD mappings in all
+            // processes, swap the folio out, and swap it in again.
+            cleanup.call(new Mprotect(mm, va, /* len= */ 1, random.pick(List.of(Prot.RW, Prot.RO)), /* mte= */ true));
             run.machine()
                     .mms()
                     .keys()

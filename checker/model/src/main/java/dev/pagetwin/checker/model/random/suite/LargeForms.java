@@ -30,18 +30,21 @@ import java.util.List;
 /**
  * Machines and test scripts for the large forms of the implementation's data structures. Some structures switch to
  * another representation above a size, such as from an array to a hash table. All other test machines lie below these
- * thresholds, and the ones here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs them.
+ * thresholds, and the machines here lie just above them. {@link SuitePart#SIZE_THRESHOLDS} runs them.
  */
 final class LargeForms {
     static final int GRANULES_64K = 4096;
 
     /**
-     * With so many 64K pages, {@link TagMemory} changes from a flat array to a slab. If all of them are tagged, the
+     * With this many 64K pages, {@link TagMemory} changes from a flat array to a slab. If all of them are tagged, the
      * slab needs a second chunk.
      */
     static final int FRAMES_FOR_SLAB = TagMemory.FLAT / (GRANULES_64K / 2) + 4;
 
+    /** The order of a folio whose reference count outgrows a byte once two processes map it. */
     private static final int WIDE_ORDER = 7;
+    
+    private static final int WIDE_FOLIO_PAGES = 1 << WIDE_ORDER;
 
     private LargeForms() {}
 
@@ -50,13 +53,13 @@ final class LargeForms {
     }
 
     /**
-     * A machine with so many PTEs that pins and shmem offsets are kept in hash tables, and that the last process has
-     * its PTEs in a second group of page table blocks.
+     * A machine with very many PTEs. At this size, pins and shmem offsets are kept in hash tables. Also, the last
+     * process has its PTEs in a second group of page table blocks.
      */
     static Bounds manyPtes(RandomNumbers random) {
         return new Bounds(
-                        SparseIntArray.DENSE / Va.MAX + 1,
-                        Va.MAX,
+                        /* mms= */ SparseIntArray.DENSE / Va.MAX + 1,
+                        /* vas= */ Va.MAX,
                         /* pages= */ 8,
                         /* slots= */ 8,
                         /* granules= */ 1,
@@ -66,7 +69,10 @@ final class LargeForms {
                 .withOffsets(4);
     }
 
-    /** Takes shmem VMAs and pins at both ends of an address space through fork, a snapshot and exit. */
+    /**
+     * Maps shmem at both ends of an address space, and private pages across a page table boundary. Then forks, exits
+     * and pins a page, with snapshots (saving and restoring the state) in between.
+     */
     static void shareAndPin(LiveRun run, RandomNumbers random) {
         Bounds bounds = run.machine().bounds();
         MmId parent = MmId.of(1 + random.nextInt(bounds.mms() - 2));
@@ -79,11 +85,11 @@ final class LargeForms {
                         new Bulk.Snapshot(),
                         new Fork(MmId.of(0), parent),
                         new Exit(MmId.of(0)),
-                        new Shmem.Mmap(parent, Va.of(0), 2, Offset.of(1), Prot.RW, /* mte= */ true),
-                        new Shmem.Mmap(parent, top, 1, Offset.of(3), Prot.RW, /* mte= */ false),
-                        new Mmap(parent, inner, 3, Prot.RW, /* mte= */ true),
-                        new Bulk.Populate(parent, inner, 3, Pfn.of(0), /* data= */ 1),
-                        new Bulk.SwapOut(parent, inner, 2, SlotId.of(0)),
+                        new Shmem.Mmap(parent, Va.of(0), /* len= */ 2, Offset.of(1), Prot.RW, /* mte= */ true),
+                        new Shmem.Mmap(parent, top, /* len= */ 1, Offset.of(3), Prot.RW, /* mte= */ false),
+                        new Mmap(parent, inner, /* len= */ 3, Prot.RW, /* mte= */ true),
+                        new Bulk.Populate(parent, inner, /* len= */ 3, Pfn.of(0), /* data= */ 1),
+                        new Bulk.SwapOut(parent, inner, /* len= */ 2, SlotId.of(0)),
                         new Bulk.Fork(parent, neighbour),
                         new Bulk.Fork(neighbour, last),
                         new Bulk.Exit(neighbour),
@@ -100,8 +106,8 @@ final class LargeForms {
     static Bounds wideCounts(RandomNumbers random) {
         return new Bounds(
                         /* mms= */ 3,
-                        2 << WIDE_ORDER,
-                        2 << WIDE_ORDER,
+                        /* vas= */ 2 * WIDE_FOLIO_PAGES,
+                        /* pages= */ 2 * WIDE_FOLIO_PAGES,
                         /* slots= */ 1,
                         /* granules= */ 1,
                         /* tags= */ 16,
@@ -111,12 +117,11 @@ final class LargeForms {
     }
 
     /**
-     * Shares a folio until its reference count outgrows a byte, and unmaps it again, with snapshots on both sides of
-     * that limit.
+     * Shares a folio until its reference count outgrows a byte, and unmaps it again, taking a snapshot after each call.
      */
     static void shareWidely(LiveRun run, RandomNumbers random) {
         MmId mm = MmId.of(0);
-        int pages = 1 << WIDE_ORDER;
+        int pages = WIDE_FOLIO_PAGES;
         Va va = Va.of(pages);
         List<Op> calls = List.of(
                 new Mmap(mm, va, pages, Prot.RW, /* mte= */ true),

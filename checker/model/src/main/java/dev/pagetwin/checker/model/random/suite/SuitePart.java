@@ -42,8 +42,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>{@code search} takes the first runs of a random search;
- *   <li>{@code sample} takes a search's replays of seeded bugs, and so many of its short runs;
- *   <li>{@code withSnapshots} takes such runs too, but saves and restores the state every few steps;
+ *   <li>{@code sample} takes a search's replays of seeded bugs, and that many of its short runs;
+ *   <li>{@code withSnapshots} takes replays and short runs too, but saves and restores the state every few steps;
  *   <li>{@code scripted} runs a hand-written script on machines from a factory.
  * </ul>
  *
@@ -52,7 +52,7 @@ import java.util.stream.Stream;
  * make other choices, as long as they are safe.
  */
 public enum SuitePart {
-    /** The search of {@code check}, as far as one stress run of each size. */
+    /** The random search that {@code check} runs, until it has done one stress run of each size. */
     CORE_MM(SuitePart::coreMm),
     /** The built-in designs that save tags while a page is in swap. */
     TAG_STORES(SuitePart::tagStores),
@@ -75,7 +75,7 @@ public enum SuitePart {
     /** Machines above the sizes at which data structures change their form. */
     SIZE_THRESHOLDS(SuitePart::sizeThresholds);
 
-    /** The seed of mutation analysis. {@code check} has another by default, and so tests other runs. */
+    /** The seed that mutation analysis uses. {@code check} has a different seed by default, and so tests other runs. */
     public static final long SEED = 1;
 
     private static final Predicate<Preset> SWAPS = Preset::swapsOut;
@@ -95,8 +95,8 @@ public enum SuitePart {
 
     /** Selects two stress machines: one whose folios are one contpte block, and one whose folios are several. */
     private static final List<Predicate<Bounds>> CONTPTE_STRESS_RUNS = List.of(
-            bounds -> bounds.cont() == 32 && 1 << bounds.order() == bounds.cont(),
-            bounds -> bounds.cont() > 1 && 1 << bounds.order() > bounds.cont());
+            bounds -> bounds.cont() == 32 && folioPages(bounds) == bounds.cont(),
+            bounds -> bounds.cont() > 1 && folioPages(bounds) > bounds.cont());
 
     /** The built-in designs that differ from the reference only in how they store saved tags. */
     private static final List<Design> STORES = List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED, StoreDesign.SPILLED);
@@ -136,6 +136,7 @@ public enum SuitePart {
                 Presets.forRandomTests().stream().filter(Preset::isTiny).toList();
         List<String> operations =
                 small.stream().flatMap(preset -> preset.operations().stream()).toList();
+        // An operation is unique if it occurs once in the combined list.
         return small.stream()
                 .filter(preset ->
                         preset.operations().stream().anyMatch(name -> Collections.frequency(operations, name) == 1))
@@ -166,8 +167,8 @@ public enum SuitePart {
     }
 
     /**
-     * Tests a region that begins at frame 2, blocks of three pages, folios that lie in two regions, and each policy for
-     * claiming tag storage.
+     * Tests a region that begins at frame 2, blocks of three pages, folios that lie in two regions, and each
+     * {@link Claim} policy, which says when a page is given its tag storage.
      */
     private static void tagStorage(SuiteRuns runs) {
         // The numbers: first data frame, data pages, first tag frame, tag pages, pages per block, data pages per tag
@@ -186,7 +187,7 @@ public enum SuitePart {
         runs.search(new RunSchedule(Reference.MTE, Compare.STATE, layouts, List.of()), 100);
     }
 
-    /** A small machine with these regions of dynamic tag storage, and this policy for claiming it. */
+    /** A small machine with these regions of dynamic tag storage, and this policy for when a page gets its storage. */
     private static Preset layout(Claim claim, Region... regions) {
         Bounds bounds = new Bounds(
                 /* mms= */ 2,
@@ -213,7 +214,7 @@ public enum SuitePart {
         runs.sample(RunSchedule.focused(loadHooks(EagerBlockHooks.class), Compare.STATE, HAS_TAG_STORAGE), 30);
         Design lazyBlocks = loadHooks(LazyBlockHooks.class);
         runs.withSnapshots(RunSchedule.focused(lazyBlocks, Compare.REFINEMENT, HAS_TAG_STORAGE), 80);
-        // Only the progress check reclaims all idle blocks at once.
+        // Only the progress check reclaims all unused blocks of tag storage at once, so run that check too.
         runs.search(RunSchedule.focused(lazyBlocks, Compare.PROGRESS, HAS_TAG_STORAGE), 4);
     }
 
@@ -259,7 +260,10 @@ public enum SuitePart {
         }
     }
 
-    /** Uses only stores that can tell which slots have no tags, because the fast loop of swap-in needs that. */
+    /**
+     * Uses only the tag stores that can tell which slots have no tags, because the fast loop of swap-in needs that
+     * information.
+     */
     private static void fastLoops(SuiteRuns runs) {
         for (Design design : List.of(StoreDesign.SLAB, StoreDesign.COMPRESSED)) {
             runs.scripted("bulk-plain", design, 8, BulkReach::machine, BulkReach::run);
@@ -278,7 +282,8 @@ public enum SuitePart {
     }
 
     private static void sizeThresholds(SuiteRuns runs) {
-        // The spill store lists the pages that it keeps in memory in a queue, which grows beyond 16 entries.
+        // The spill store keeps the tags of some pages in memory, and lists these pages in a queue. With more than 16
+        // pages, the queue has to grow.
         for (int pagesInMemory : List.of(0, 3, 24)) {
             Design store = SuiteDesigns.load(MteSpilled.class, "(" + pagesInMemory + ")");
             runs.scripted(
@@ -296,6 +301,9 @@ public enum SuitePart {
         runs.scripted("wide-counts", Reference.MTE, 1, LargeForms::wideCounts, LargeForms::shareWidely);
     }
 
+    private static int folioPages(Bounds bounds) {
+        return 1 << bounds.order();
+    }
     private static RunSchedule comparingFullState(Design design, Predicate<Preset> isRelevant) {
         return RunSchedule.focused(design, Compare.STATE, isRelevant);
     }

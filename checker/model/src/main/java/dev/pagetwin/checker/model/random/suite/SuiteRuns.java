@@ -22,14 +22,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Collects the runs of one {@link SuitePart}. Each gets its seed from the suite's seed and its own number. */
+/** Collects the runs of one {@link SuitePart}. Each run gets its seed from the suite's seed and its own number. */
 final class SuiteRuns {
     private static final int MAX_STEPS = 5_000;
     private static final int STEPS_PER_SNAPSHOT = 3;
 
     /**
-     * An index of short runs that lies beyond all race sweeps. Runs with snapshots start here, because a sweep replays
-     * its steps without a twin.
+     * Runs with snapshots use the short runs from this index on. The earlier indexes include race sweeps, which replay
+     * their steps on the implementation alone, and so cannot be combined with snapshots.
      */
     private static final int AFTER_SWEEPS = 1_000;
 
@@ -57,8 +57,8 @@ final class SuiteRuns {
     }
 
     /**
-     * Adds a search's replays of seeded bugs, its first short runs, and for each predicate its first stress run on a
-     * matching machine.
+     * Adds three groups of a search's runs: all replays of seeded (deliberately planted) bugs, the first
+     * {@code shortRuns} short runs, and one stress run for each predicate, on the first machine that matches it.
      */
     void sample(RunSchedule schedule, int shortRuns, List<Predicate<Bounds>> stressRuns) {
         search(schedule, schedule.replays());
@@ -80,13 +80,15 @@ final class SuiteRuns {
      */
     void withSnapshots(RunSchedule schedule, int count) {
         for (int number = 0; number < count; number++) {
-            PlannedRun plain = number < schedule.replays()
+            PlannedRun original = number < schedule.replays()
                     ? schedule.run(number, nextSeed())
                     : schedule.shortRun(AFTER_SWEEPS + number, nextSeed());
+            // Successive runs take their snapshots after different steps.
             int phase = number % STEPS_PER_SNAPSHOT;
-            runs.add(new PlannedRun(plain.origin(), plain.design(), plain.compare(), plain.preset(), MAX_STEPS, run -> {
+            runs.add(new PlannedRun(original.origin(), original.design(), original.compare(), original.preset(), MAX_STEPS, run -> {
                 run.take(new Bulk.Snapshot());
-                plain.script().accept(run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase));
+                LiveRun withSnapshots = run.inserting(new Bulk.Snapshot(), steps -> steps % STEPS_PER_SNAPSHOT == phase);
+                original.script().accept(withSnapshots);
             }));
         }
     }
@@ -104,9 +106,11 @@ final class SuiteRuns {
             BiConsumer<LiveRun, RandomNumbers> script) {
         for (int number = 0; number < count; number++) {
             long runSeed = nextSeed();
-            Preset preset = DesignPresets.fitting(preset(name, machine.apply(RandomNumbers.of(~runSeed))), design);
-            Compare compare = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED
-                    ? Compare.REFINEMENT
+            // The machine is drawn from the complement of the seed, to be independent of the script's draws.
+            Bounds bounds = machine.apply(RandomNumbers.of(~runSeed));
+            Preset preset = DesignPresets.fitting(preset(name, bounds), design);
+            boolean mayDifferFromReference = SuiteDesigns.contains(design) || design == Mte2020Design.CACHED;
+            Compare compare = mayDifferFromReference ? Compare.REFINEMENT
                     : Compare.STATE;
             runs.add(new PlannedRun(PlannedRun.Origin.FRESH, design, compare, preset, MAX_STEPS, run -> {
                 if (ModelSize.isLarge(preset.bounds())) {
