@@ -92,7 +92,7 @@ public final class Stacks {
             }
             return frame.appendTail(annotated).toString();
         } catch (SetupException e) {
-            // The failure matters more than its line numbers.
+            // The kernel's report is useful even without line numbers.
             return report + "\nno line numbers: " + e.getMessage();
         }
     }
@@ -119,7 +119,10 @@ public final class Stacks {
         return addresses;
     }
 
-    /** Returns the functions that a frame may be in. The size tells static functions of one name apart. */
+    /**
+     * Returns the functions that a frame may be in. If several functions have the frame's name, the size in the frame
+     * narrows them down.
+     */
     private List<Symbol> candidateFunctions(Matcher frame) {
         List<Symbol> named = symbols().getOrDefault(group(frame, "symbol"), List.of());
         if (named.size() < 2 || frame.group("size") == null) {
@@ -131,8 +134,8 @@ public final class Stacks {
     }
 
     /**
-     * Returns a frame with its file and line. Above it goes one line for each inlined function, unless the frame is the
-     * value of a register.
+     * Returns a frame with its file and line. A line for each inlined function is put above it, except for the frames
+     * in a register dump (pc and lr).
      */
     private static String annotate(Matcher frame, List<Source> chain) {
         StringBuilder text = new StringBuilder();
@@ -233,7 +236,7 @@ public final class Stacks {
      * table has no row for the line of such a call.
      *
      * @param statements the addresses at which statements start
-     * @return for the line of each inlined call, the addresses at which the code passes from outside that call into it
+     * @return for the line of each inlined call, the addresses at which execution enters the inlined code
      * @throws SetupException if addr2line fails
      */
     Map<SourceLine, List<Long>> inlinedCalls(SortedSet<Long> statements) {
@@ -275,7 +278,7 @@ public final class Stacks {
         return symbols().values().stream().flatMap(List::stream).toList();
     }
 
-    /** The functions by name. Static functions may share one. */
+    /** Returns the kernel's functions by name. Several static functions may have the same name. */
     private Map<String, List<Symbol>> symbols() {
         if (!symbols.isEmpty()) {
             return symbols;

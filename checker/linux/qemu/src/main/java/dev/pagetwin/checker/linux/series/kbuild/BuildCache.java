@@ -29,9 +29,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * directory {@code builds/KIND/NAME}. Several processes may use the cache at once:
  *
  * <ul>
- *   <li>Whoever uses an entry holds a lease on it ({@link Leases}) until {@link #close}, so that it is not evicted.
+ *   <li>Whoever uses an entry holds a <em>lease</em> on it, which is a shared file lock ({@link Leases}), until {@link
+ * #close}, so that it is not evicted.
  *   <li>Only one build at a time may change a workspace; see {@link #tryLocked}.
- *   <li>Entries are published and deleted by renaming, so that an interruption leaves none half done.
+ *   <li>Entries are published and deleted by renaming, so that an interruption never leaves a partial entry.
  * </ul>
  *
  * <p>{@link #trim} evicts the least recently used entries when the cache is over its limit.
@@ -59,7 +60,7 @@ public final class BuildCache implements Closeable {
     /** The leases on the entries that this instance has used. */
     private final Map<Path, FileLock> leases = new HashMap<>();
 
-    /** The kinds of entry. Each has a directory of its name, in lower case. */
+    /** The kinds of entry. Each kind has a directory, which is its name in lower case. */
     public enum Kind {
         /** One {@link Workspace} for each release of Linux. */
         WORKSPACES,
@@ -144,7 +145,7 @@ public final class BuildCache implements Closeable {
     }
 
     /**
-     * Lets other processes evict the entries that this one has used.
+     * Lets other processes evict the entries that this instance has used.
      *
      * @throws IOException if a lease cannot be released
      */
@@ -199,7 +200,8 @@ public final class BuildCache implements Closeable {
     /** Deletes an entry, or returns false if it is in use. */
     private boolean evict(Path entry) throws IOException {
         try (FileLock exclusive = Leases.tryExclusive(root, entry)) {
-            if (exclusive == null) {
+            boolean isInUse = exclusive == null;
+            if (isInUse) {
                 return false;
             }
             if (entry.startsWith(directory(Kind.WORKSPACES))) {
@@ -282,7 +284,8 @@ public final class BuildCache implements Closeable {
             return false;
         }
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            if (channel.tryLock() == null) {
+            boolean isHeldByOtherProcess = channel.tryLock() == null;
+            if (isHeldByOtherProcess) {
                 return false;
             }
             work.fill(workspace);

@@ -49,7 +49,7 @@ final class BuildProgress {
     /** Reports a step without a time estimate. Throws as {@link #checkStop} does. */
     void phase(String message) {
         checkStop();
-        progress.at(notice + message, 0, 0);
+        progress.at(notice + message, /* done= */ 0, /* total= */ 0);
     }
 
     /**
@@ -60,16 +60,16 @@ final class BuildProgress {
     Consumer<List<String>> compiling(Path tree, List<String> objects) {
         Map<String, Long> work = new HashMap<>();
         objects.forEach(stem ->
-                work.put(stem, work(stem, tree.resolve(stem + ".c").toFile().length())));
+                work.put(stem, estimateWork(stem, tree.resolve(stem + ".c").toFile().length())));
         long start = System.nanoTime();
         return started -> compiled(work, started, (System.nanoTime() - start) / 1e9);
     }
 
     /**
-     * Estimates the work of compiling a file. It is doubled in the main directories that get {@code -O2}, not
-     * {@code -O1}.
+     * Estimates the work of compiling a file. Most of the kernel is compiled with {@code -O1}. A few directories get
+     * {@code -O2}, so the size of their files counts double.
      */
-    private static long work(String path, long bytes) {
+    private static long estimateWork(String path, long bytes) {
         return FILE_WORK + bytes * (path.matches("(mm|arch|kernel/sched)/.*") ? 2 : 1);
     }
 

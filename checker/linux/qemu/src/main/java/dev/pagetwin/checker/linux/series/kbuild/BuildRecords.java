@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads what a build has recorded about the workspace's active objects: which targets belong to the kernel, which
- * warnings they gave, and which sources they read. kbuild keeps a target's command and dependencies in a {@code .cmd}
- * file beside it; see {@link KbuildTarget}. Targets are paths relative to the object directory.
+ * Reads what a build has recorded about the object files that are currently in the workspace: which targets belong to
+ * the kernel, which warnings they gave, and which sources they read. kbuild keeps a target's command and dependencies
+ * in a {@code .cmd} file beside it; see {@link KbuildTarget}. Targets are paths relative to the object directory.
  */
 record BuildRecords(Workspace workspace) {
     /** The objects that are part of the kernel but in no archive, because they have a link step of their own. */
@@ -42,7 +42,8 @@ record BuildRecords(Workspace workspace) {
                         .toString();
                 boolean isLinked =
                         linked.contains(target) || LINKED_APART.matcher(target).find();
-                // Other targets than objects are generated files, whose sources always count.
+                // A target that is not an object is a generated file, such as a linker script. It is never a member of
+                // an archive, so it is always kept.
                 if (isLinked || !target.endsWith(".o")) {
                     targets.add(target);
                 }

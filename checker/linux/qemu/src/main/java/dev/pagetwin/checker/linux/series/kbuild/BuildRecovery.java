@@ -11,12 +11,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Deletes the half-written files that an interrupted make leaves in a workspace's active object set. They are newer
+ * Deletes the half-written files that an interrupted make leaves among the object files of a workspace. They are newer
  * than their sources, so the next make would trust them.
  *
- * <p>A marker exists while make runs. If the marker is found later, all files written since are deleted, except
- * finished objects. Files with visible damage are deleted in any case, because a crash of the host or an older pagetwin
- * leaves no marker. A repair may itself be interrupted.
+ * <p>A marker file exists while make runs. If a later run finds the marker, make was interrupted. All files that are
+ * newer than the marker are then deleted, except finished objects. Files with visible damage are deleted in any case,
+ * because a crash of the host or an older pagetwin leaves no marker. A repair may itself be interrupted.
  */
 record BuildRecovery(Workspace workspace) {
     /**
@@ -37,7 +37,10 @@ record BuildRecovery(Workspace workspace) {
         Files.deleteIfExists(marker());
     }
 
-    /** Deletes the targets that cannot be trusted. If there are any, the next build takes no shortcuts. */
+    /**
+     * Deletes the targets that cannot be trusted. If there are any, the record of the last build is dropped too, so
+     * that the next build runs a whole make.
+     */
     void repair() throws IOException {
         List<Path> files = new ArrayList<>(Directories.files(workspace.objects()));
         Path stamps = workspace.objects().resolve(KCONFIG_STAMPS);
@@ -62,6 +65,7 @@ record BuildRecovery(Workspace workspace) {
 
     /** Returns the targets among these files that are visibly incomplete. */
     private Set<KbuildTarget> damagedTargets(List<Path> files) throws IOException {
+        // BUILT holds the key of the last completed build. It is empty if that build did not finish.
         boolean buildCompleted = !workspace.active().get(ObjectSet.State.BUILT).isEmpty();
         Set<KbuildTarget> damaged = new HashSet<>();
         for (Path file : files) {
@@ -82,8 +86,8 @@ record BuildRecovery(Workspace workspace) {
         if (target.isObject() || file.endsWith("vmlinux")) {
             return !ElfFile.isComplete(file);
         }
-        // A completed build has used every file that it made, so they are intact. Only the Image is read by no later
-        // step.
+        // A completed build has used every file that it made, so they are intact. The Image is the exception, since no
+        // later step reads it.
         if (buildCompleted && !file.endsWith(Make.IMAGE)) {
             return false;
         }

@@ -50,8 +50,8 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
         BuildRecovery recovery = new BuildRecovery(workspace);
         recovery.beginWriting();
         Files.createDirectories(workspace.recordedSteps());
-        // gcc would accept a stale precompiled header. So each is kept only for one make, during which the sources and
-        // the config cannot change.
+        // gcc would accept a stale precompiled header. So precompiled headers are kept only for one run of make, during
+        // which the sources and the config cannot change.
         Directories.delete(workspace.precompiled());
         Files.createDirectories(workspace.precompiled());
         MakeOutput output = readLog(runLogged(sandboxedCommand(environment, program), watcher));
@@ -61,7 +61,8 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
     }
 
     /**
-     * Accepts the files that a program has written, if it ended by itself and was not cut short.
+     * Accepts the files that a program has written, unless the user, a signal or a problem of the host has cut it
+     * short.
      *
      * @throws Unsupported if a signal or the host cut it short; the next build then repairs the objects
      */
@@ -71,6 +72,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
             throw output.failure(saveLog(output));
         }
         workspace.writerLock().release();
+        // Delete any symbolic links and special files that the untrusted build has left.
         workspace.sanitize();
         recovery.endWriting();
     }
@@ -82,8 +84,8 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
                 .directory(workspace.source().toFile())
                 .redirectErrorStream(true)
                 .start();
-        // A thread copies the output to the log. If the build had the log's descriptor, it could change the file's
-        // mode.
+        // A thread copies the output to the log. The untrusted build must not get the log's file descriptor, with which
+        // it could change the file's permissions.
         CompletableFuture<Long> logged =
                 CompletableFuture.supplyAsync(() -> copyOutput(process, log), BuildRunner::startThread);
         awaitExit(process, watcher);
@@ -166,7 +168,7 @@ record BuildRunner(Workspace workspace, Toolchain tools, Set<String> strict, Bui
                 .wrap(command);
     }
 
-    /** Saves a log under a name that no other output gets. */
+    /** Saves the output as a log in the cache, and returns its path. The path contains a digest of the output. */
     Path saveLog(MakeOutput output) throws IOException {
         Path log = workspace
                 .cache()

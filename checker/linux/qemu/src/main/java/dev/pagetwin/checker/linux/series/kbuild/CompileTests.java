@@ -36,7 +36,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     /** The file that tests a header which no C file includes directly. This file reads most of mm's headers. */
     private static final String CENTRAL_FILE = "mm/memory.c";
 
-    /** Returns the warnings that the patched kernel has and the base has not. */
+    /** Returns the warnings that the patched kernel has and the base does not have. */
     List<Warning> newWarnings(Build base, Build patched) throws IOException {
         List<Warning> before = new ArrayList<>(Warning.read(base.warnings()));
         List<Warning> after = Warning.read(patched.warnings());
@@ -49,6 +49,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
             // The base was compiled with a precompiled header and other flags, which can hide a warning. So compile
             // these files of the base exactly as kbuild would, before the series is blamed.
             Path result = cache.result(Digest.of(base.directory().toString(), sources.toString()));
+            // Unless the result is cached, compile in a throwaway copy of the objects.
             builds.inScratch(() -> Files.exists(result), locked -> StateFiles.write(result, warningsOfBase(sources)));
             before.addAll(Warning.read(result));
         }
@@ -72,6 +73,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     /** Checks the syntax of the affected files after each patch but the last, and returns the results in order. */
     List<MiddlePatch> middlePatches(Build base, Build patched) throws IOException {
         List<PlannedTest> plan = planTests(base, patched);
+        // Unless all results are cached, run the remaining checks in a throwaway copy of the objects.
         builds.inScratch(() -> plan.stream().allMatch(PlannedTest::isDone), locked -> {
             for (PlannedTest test : plan) {
                 if (!test.isDone()) {
@@ -100,7 +102,10 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
         }
     }
 
-    /** Plans a check for each patch but the last. If the patched kernel's build covers one, it passes at once. */
+    /**
+     * Plans a check for each patch but the last. If the build of the patched kernel has already compiled the same
+     * files, the check is recorded as passed at once.
+     */
     private List<PlannedTest> planTests(Build base, Build patched) throws IOException {
         List<Series.Patch> patches = jobs.series().patches();
         Map<String, String> includers = patches.size() > 1 ? includers(patched) : Map.of();
@@ -178,8 +183,8 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
     }
 
     /**
-     * Whether the build of the patched kernel has already tested these files. It has if later patches change neither
-     * them nor anything that they may include.
+     * Whether the build of the patched kernel has already tested these files. That is the case if later patches change
+     * neither these files nor anything that the files may include.
      */
     private boolean isCoveredByLastBuild(int index, Set<String> sources, Map<String, String> includers)
             throws IOException {
@@ -215,6 +220,7 @@ record CompileTests(SeriesBuilds builds, Jobs jobs, BuildCache cache) {
             SeriesBuilds.Configured version =
                     builds.configure(builds.job(patches.get(index).after()), sources);
             boolean editsNoBuildFile = version.edited().stream().allMatch(path -> path.matches(".*\\.[chS]"));
+            // The rules are the Makefiles and the config. If they are unchanged, make can take a faster path.
             boolean sameRules = version.sameRules() && editsNoBuildFile;
             int files = version.make().checkSyntax(sameRules, "compiling patch " + number + " of " + patches.size());
             return new MiddlePatch(number, MiddlePatch.Status.COMPILES, files, List.of());

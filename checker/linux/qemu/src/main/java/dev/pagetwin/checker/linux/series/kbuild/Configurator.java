@@ -14,20 +14,21 @@ import java.util.stream.Stream;
 
 /**
  * Runs Kconfig to turn a {@link ConfigRequest} into a workspace's .config. Kconfig silently drops an option whose
- * dependencies are not met, so the result is compared with the request. A required option or one of the user's fragment
- * must have taken effect; other differences become notes.
+ * dependencies are not met, so the result is compared with the request. An option that pagetwin requires must have
+ * taken effect, and so must each option in the user's config fragment. Other differences become notes.
  */
 record Configurator(Make make, ConfigRequest request) {
     /**
      * Writes .config with the {@code added} options on if possible, and returns notes for the summary.
      *
      * @param files the digest of each source file
-     * @throws BadInput if a required option, or one of the user's fragment, did not take effect
+     * @throws BadInput if a required option, or an option in the user's fragment, did not take effect
      */
     List<String> configure(Map<String, String> files, List<String> added) throws IOException {
-        Map<String, String> result = runKconfig(
-                digestsOfRules(files),
-                added.stream().filter(option -> !request.pins(option)).toList());
+        // The request pins an option if the user's fragment sets it. Such an option keeps the user's value.
+        List<String> unpinned =
+                added.stream().filter(option -> !request.pins(option)).toList();
+        Map<String, String> result = runKconfig(digestsOfRules(files), unpinned);
         check(result);
         return notes(result, added);
     }
@@ -62,6 +63,7 @@ record Configurator(Make make, ConfigRequest request) {
         String text = request.text(extra);
         Path stamp = make.workspace().active().directory().resolve("configured");
         if (!StateFiles.read(stamp).equals(Digest.of(make.tools().prefix() + rules, text, StateFiles.read(file())))) {
+            // A full config is completed with olddefconfig. A fragment is applied on top of allnoconfig.
             Path input = request.full() ? file() : make.workspace().fragment();
             StateFiles.write(input, text);
             make.configure(request.full() ? "olddefconfig" : "allnoconfig", input);
@@ -78,6 +80,9 @@ record Configurator(Make make, ConfigRequest request) {
         return options;
     }
 
+    /**
+     * Throws {@link BadInput} if Kconfig has changed an option of the user's fragment, or left a required option off.
+     */
     private void check(Map<String, String> result) {
         List<String> errors = new ArrayList<>();
         List<String> required = request.required();

@@ -20,23 +20,25 @@ import java.util.regex.Pattern;
 
 /**
  * Speeds up the build of a series that changes headers. kbuild would recompile every file that includes such a header,
- * although most of them do not use the changed part. This class prepares an {@link ObjectSet} to start from:
+ * although most of them do not use the changed part. This class prepares an {@link ObjectSet}, a directory of object
+ * files, for the build to start from. The <em>base</em> is the tree without the series.
  *
  * <ol>
  *   <li>It copies the base's objects.
  *   <li>It preprocesses the files that read a changed header, with the old headers and with the new ones.
  *   <li>{@link HeaderUsers} compares the two, and returns the objects whose code and data stay the same.
  *   <li>Those objects are written back with their new line numbers. They are then newer than the headers, so kbuild
- *       leaves them alone. It still compiles all else that is out of date.
+ *       leaves them alone. kbuild still compiles everything else that is out of date.
  * </ol>
  *
- * <p>The set depends only on the base and the headers. It is marked as valid last, so a killed run leaves nothing to
- * repair.
+ * <p>The set depends only on the base and the headers. It is marked as valid only at the very end, so a killed run
+ * leaves nothing to repair.
  */
 record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
     /**
-     * The files that cannot change the config. Objects are reused only if the series changes no other, because a reused
-     * object's .cmd file does not list the config options that the new headers test.
+     * Matches the files whose changes cannot alter the config. Objects are reused only if all changed files match. The
+     * reason is that a reused object's .cmd file does not list the config options that the new headers test, so make
+     * would not notice a change of these options.
      */
     private static final Pattern KEEPS_CONFIG =
             Pattern.compile("(?!scripts/).*\\.[chS]|(?!arch/|scripts/).+/Makefile|MAINTAINERS");
@@ -70,6 +72,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         }
         ObjectSet set = workspace.headerSet();
         String key = Digest.of(base.get(State.BUILT), headers.toString());
+        // The set records the base and the headers for which it was made. Make it again if they differ.
         if (!set.get(State.HEADERS).equals(key)) {
             workspace.useCopy(base, set);
             if (!UNSUPPORTED_CONFIG.matcher(StateFiles.read(workspace.config())).find()) {
@@ -77,6 +80,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
             }
             set.set(State.HEADERS, key);
         }
+        // REUSED lists the objects that were kept. If there are none, the set is no better than the base's objects.
         return set.get(State.REUSED).isEmpty() ? Optional.empty() : Optional.of(set);
     }
 
@@ -87,13 +91,14 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
     /** Does steps 2 to 4 of the class comment on the active set, and records which objects were reused. */
     private void reuseObjects(Map<String, Overlay.Entry> headers) throws IOException {
         Jobs.Job baseJob = builds.job(jobs.series().base());
-        Make make = builds.configure(baseJob, Set.of()).make();
+        Make make = builds.configure(baseJob, /* strict= */ Set.of()).make();
         Preprocessor base = new Preprocessor(make, workspace.preprocessed(), baseJob.key());
         List<CompileCommand> readers = preprocessReaders(base, headers.keySet());
 
+        // Put the base's sources into the workspace, with only the changed headers on top.
         Overlay withHeaders = new Overlay(new TreeMap<>(jobs.series().base().files()));
         withHeaders.files().putAll(headers);
-        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), Set.of());
+        new SourceCopy(workspace, make.progress()).sync(jobs.disk().with(withHeaders), /* strict= */ Set.of());
         ChangedHeaders changed = new ChangedHeaders(this::treePath);
         for (Map.Entry<String, Overlay.Entry> header : headers.entrySet()) {
             changed.add(
@@ -103,7 +108,7 @@ record HeaderObjects(SeriesBuilds builds, Jobs jobs, Workspace workspace) {
         }
 
         ObjectSet set = workspace.active();
-        Preprocessor patched = new Preprocessor(make, set.directory().resolve("preprocessed"), "");
+        Preprocessor patched = new Preprocessor(make, set.directory().resolve("preprocessed"), /* version= */ "");
         HeaderUsers users = new HeaderUsers(base, patched, changed);
         Map<String, byte[]> reusable = users.findReusable(readers);
         Directories.delete(patched.directory());

@@ -45,8 +45,8 @@ final class HeaderUsers {
     }
 
     /**
-     * One variant of the common headers, before and after the change. The declarations that all its users need are
-     * known to be the same.
+     * One variant of the common headers, before and after the change. A {@code Prefix} exists only if the declarations
+     * that every file needs from it are unchanged.
      *
      * @param macros the macros that differ between the sides
      * @param newFingerprints the fingerprints that only the side after the change has
@@ -56,8 +56,8 @@ final class HeaderUsers {
             Side before, Side after, ChangedMacros macros, Set<Long> newFingerprints, boolean sameNames) {}
 
     /**
-     * A warning of the compiler, except that a macro is redefined. That one is harmless: a file's own {@code pr_fmt}
-     * comes after the common headers.
+     * A warning of the compiler, except that a macro is redefined. A redefinition is harmless here: it arises because a
+     * file's own {@code pr_fmt} is defined after the common headers.
      */
     private static final Pattern WARNING = Pattern.compile("(?m)warning: (?!.* redefined$)");
 
@@ -71,7 +71,7 @@ final class HeaderUsers {
 
     /** The contents of each reusable object, by its path. */
     private final Map<String, byte[]> reusable = new TreeMap<>();
-    /** Why each of the other objects must be compiled, by its path. */
+    /** Why each object that is not reusable must be compiled, by its path. */
     private final Map<String, String> reasons = new TreeMap<>();
     /** The new fingerprints that one of the {@link #checks} covers. */
     private final Set<Long> checked = new HashSet<>();
@@ -114,7 +114,7 @@ final class HeaderUsers {
         return reusable;
     }
 
-    /** Says for each of the other objects why it must be compiled. */
+    /** Says for each object that is not reusable why it must be compiled. */
     List<String> reasons() {
         return reasons.entrySet().stream()
                 .map(reason -> reason.getKey() + ": " + reason.getValue())
@@ -173,7 +173,8 @@ final class HeaderUsers {
     }
 
     /**
-     * Records a file's object as reusable, and adds a check for it if it has anything that no check covers yet.
+     * Records a file's object as reusable, and plans to compile the file as a check (step 4) if it has a new
+     * declaration or a changed header that no earlier check covers.
      *
      * @param outdated whether the file was preprocessed again; otherwise its old output still holds
      * @throws MustCompile if the change affects the object
@@ -185,8 +186,8 @@ final class HeaderUsers {
         TranslationUnit before = TranslationUnit.of(prefix == null ? null : prefix.before.unit, oldCode);
         TranslationUnit after = TranslationUnit.of(prefix == null ? null : prefix.after.unit, newCode);
         byte[] object = Directories.bytes(patched.make().workspace().objects().resolve(command.object()));
-        // movedSince() throws if a used declaration has changed. If they have only moved, the line numbers are
-        // corrected.
+        // movedSince() throws if a used declaration has changed. If the declarations have only moved, applyTo()
+        // corrects the line numbers in the object.
         reusable.put(command.object(), after.movedSince(before, headers).applyTo(object));
 
         Set<Long> unchecked = newFingerprints(prefix, oldCode, newCode);
@@ -202,9 +203,10 @@ final class HeaderUsers {
     /** Returns the fingerprints that a file has after the change, and did not have before. */
     private static Set<Long> newFingerprints(@Nullable Prefix prefix, Preprocessed oldCode, Preprocessed newCode) {
         if (prefix == null) {
-            return Fingerprints.of(null, newCode).newSince(Fingerprints.of(null, oldCode));
+            return Fingerprints.of(/* prefix= */ null, newCode).newSince(Fingerprints.of(/* prefix= */ null, oldCode));
         }
-        // The same code after the same declarations has the same fingerprints, so only the prefix has new ones.
+        // If the file's own code and the names in the prefix are unchanged, the file's own fingerprints are unchanged
+        // too. Only the prefix can then have new fingerprints.
         if (prefix.sameNames && newCode == oldCode) {
             return prefix.newFingerprints;
         }

@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  *
  * @param release the release of Linux, such as {@code 6.12}
  * @param disk the user's tree as it is
- * @param builder a digest of what else decides a kernel's files, such as the tools
+ * @param builder a digest of the other inputs of a build, such as the compiler
  */
 record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigRequest config, String builder) {
     /**
@@ -64,7 +64,7 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
     /**
      * Returns the series' <em>lineage</em>: a digest of all code that its build may run on the host. That is the base,
      * and each changed file that is not {@link #isOnlyCompiled only compiled}. A build can tamper with any object, so
-     * only series of one lineage may share objects.
+     * two series may share objects only if they have the same lineage.
      */
     String lineage(Job base) throws IOException {
         Set<String> parts = new TreeSet<>(Set.of(base.key()));
@@ -115,16 +115,17 @@ record Jobs(Path tree, Snapshot disk, String release, Series series, ConfigReque
         List<String> added = kconfig.addedSince(baseKconfig).stream()
                 .filter(kconfig::isSwitch)
                 .toList();
-        // The user's config may name options that only a later patch adds. This version cannot have those.
+        // The user's config may name options that only a later patch adds. These options do not exist in this version,
+        // so they are left out.
         Set<String> addedLater = Kconfig.read(tree, series.patched(), paths).addedSince(kconfig);
         ConfigRequest request = config.without(addedLater);
         Snapshot sources = disk.with(version);
         String key = Digest.of(sources.digest(), request.text(List.of()), lineage, builder);
-        String name = "Linux " + release + " from " + tree
-                + (lineage.isEmpty() ? "" : " with " + series.description()) + ", " + config.origin()
-                + (config.debug() == DebugOptions.NONE
-                        ? ""
-                        : ", " + config.debug().label());
+        boolean isBase = lineage.isEmpty();
+        String withSeries = isBase ? "" : " with " + series.description();
+        String debugOptions =
+                config.debug() == DebugOptions.NONE ? "" : ", " + config.debug().label();
+        String name = "Linux " + release + " from " + tree + withSeries + ", " + config.origin() + debugOptions;
         return new Job(sources, request, strict, added, name, key);
     }
 }

@@ -19,10 +19,13 @@ record KbuildTarget(Path file) {
     private static final String WARNINGS_SUFFIX = ".warnings";
     private static final String NAMES_SUFFIX = ".names";
 
-    /** The end of the last line that fixdep writes, which is a rule for all dependencies. */
+    /** How a complete list of dependencies ends. kbuild's tool fixdep writes it, and its last line is a make rule. */
     private static final String END_OF_DEPENDENCIES = "):\n";
 
-    /** Returns the target that a file describes, or the file itself as a target if it describes none. */
+    /**
+     * Returns the target that a file belongs to. For example, {@code .rmap.o.cmd} belongs to {@code rmap.o}. Any other
+     * file is a target itself.
+     */
     static KbuildTarget owning(Path file) {
         String name = Directories.name(file);
         if (name.startsWith(".") && name.substring(1).endsWith(COMMAND_SUFFIX)) {
@@ -83,7 +86,10 @@ record KbuildTarget(Path file) {
         return writtenByFixdep && !text.contains(END_OF_DEPENDENCIES);
     }
 
-    /** Whether the .cmd file ends as fixdep ends it. Only the end is read, as a kernel has about 100 MB of them. */
+    /**
+     * Whether the .cmd file ends as fixdep ends it. Only the end is read, because a kernel has about 100 MB of .cmd
+     * files.
+     */
     private boolean endsWithDependencies() throws IOException {
         try (InputStream in = Files.newInputStream(commandFile())) {
             in.skipNBytes(Files.size(commandFile()) - END_OF_DEPENDENCIES.length());
@@ -92,8 +98,8 @@ record KbuildTarget(Path file) {
     }
 
     /**
-     * Returns whether an object exports symbols whose checksums {@code CONFIG_MODVERSIONS} has yet to append to its
-     * .cmd file.
+     * Returns whether the object exports symbols, and its .cmd file has no checksums for them. With {@code
+     * CONFIG_MODVERSIONS}, the recipe appends these checksums as its last step.
      */
     boolean lacksSymbolVersions() throws IOException {
         String object = Directories.text(file);

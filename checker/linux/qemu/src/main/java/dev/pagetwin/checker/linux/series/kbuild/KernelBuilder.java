@@ -27,8 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * the package. {@link SeriesBuilds} does the work, and this class turns its failures into errors for the user.
  *
  * <p>The <em>base</em> is the tree without the series. Kernels are cached by the content of their sources, the config
- * and the compiler. All trees of one release share a {@link Workspace}, so only what depends on a difference is
- * compiled again. No kernel is evicted from the cache until its builder is closed.
+ * and the compiler. All trees of one release share a {@link Workspace}, so a build compiles only the files that are
+ * affected by what has changed since the previous build. No kernel is evicted from the cache until its builder is
+ * closed.
  */
 public final class KernelBuilder implements AutoCloseable {
     private final Path tree;
@@ -67,7 +68,7 @@ public final class KernelBuilder implements AutoCloseable {
     }
 
     /**
-     * Compiles the files that a series changes before any other, so that an error in one shows within seconds.
+     * Compiles the files that a series changes before all other files, so that an error in them shows within seconds.
      *
      * @throws BadInput if they compile only without the series
      * @throws Unsupported if the build fails because the host is short of resources
@@ -75,6 +76,7 @@ public final class KernelBuilder implements AutoCloseable {
     public void compileChanged(Series series) {
         translatingErrors(() -> {
             builds(series).compileChanged();
+            // A Task must return something. The value is not used.
             return series;
         });
     }
@@ -113,7 +115,7 @@ public final class KernelBuilder implements AutoCloseable {
 
     /**
      * Checks that the tree compiles after each patch but the last. Only the syntax of the files that a patch may have
-     * broken is checked; {@link CompileTests} says which those are.
+     * broken is checked; {@link CompileTests} explains how they are chosen.
      *
      * @throws BadInput if the cache cannot be written
      * @throws Unsupported if the build was stopped, or failed because of the host

@@ -39,8 +39,8 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     static final String IMAGE = "arch/arm64/boot/Image";
 
     /**
-     * The path that replaces the workspace's in the debug information. The Image contains a hash of that information,
-     * its build ID, and must not depend on where the cache is.
+     * In the debug information, this path replaces the path of the workspace. The Image contains a hash of that
+     * information, its build ID, and must not depend on where the cache is.
      */
     static final Path DEBUG_PREFIX = Path.of("/pagetwin");
 
@@ -60,6 +60,9 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** The exit status of the script {@code sub-make} if it cannot replay the build, so that a whole make is needed. */
     private static final int NOT_RECORDED = 97;
 
+    /** For a command that needs no further environment variables. */
+    private static final List<String> NO_ENVIRONMENT = List.of();
+
     /** The variables and scripts by which pagetwin affects the objects. They are part of the cache's keys. */
     static String recipe() {
         return VARIABLES + RESOURCES.stream().map(Make::resource).collect(Collectors.joining());
@@ -71,17 +74,17 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
 
     /** Runs a Kconfig target, such as allnoconfig, with the options in the file {@code request}. */
     void configure(String target, Path request) throws IOException {
-        requireNoError(runner().run(List.of(), makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
+        requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("KCONFIG_ALLCONFIG=" + request, target), "configuring"));
     }
 
     /** Builds the host's tools and the generated headers. */
     void prepare() throws IOException {
-        requireNoError(runner().run(List.of(), makeCommand("prepare"), "generating headers"));
+        requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("prepare"), "generating headers"));
     }
 
     /**
-     * Compiles those of these files that the config selects, and skips all others. If no other file is out of date,
-     * this also links the kernel.
+     * Compiles the given files, as far as the config includes them, and skips all other files. If no other file is out
+     * of date, this also links the kernel.
      */
     MakeOutput compileOnly(Set<String> sources) throws IOException {
         return wholeMake(List.of(onlyVariable(sources)), "compiling the changed files");
@@ -102,16 +105,18 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     }
 
     /**
-     * Checks the syntax of those {@link #strict} files that the config selects, and returns their number.
+     * Checks the syntax of the {@link #strict} files, as far as the config includes them. Returns how many were
+     * checked.
      *
-     * @param sameRules whether the Makefiles and the config are those of the last make
+     * @param sameRules whether the Makefiles and the config are unchanged since the last make
      * @param phase the text for the progress report
      */
     int checkSyntax(boolean sameRules, String phase) throws IOException {
         List<String> environment = List.of(onlyVariable(strict), "PAGETWIN_SYNTAX=1");
         // The wrapper reports each file that it has parsed with the status PARSED.
         MakeOutput replayed = sameRules ? runner().run(environment, replayCommand("--visit", strict), phase) : null;
-        // Replayed sub-makes generate no headers, which can cause a false error. So a whole make must confirm it.
+        // Replayed sub-makes generate no headers, which can cause a false error. So after an error, a whole make
+        // decides.
         MakeOutput output = replayed == null || replayed.hasError() ? wholeMake(environment, phase) : replayed;
         return Set.copyOf(output.endedWith(MakeOutput.PARSED)).size();
     }
@@ -121,7 +126,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * the {@code edited} files may have changed since the last Image.
      */
     int relink(Set<String> edited) throws IOException {
-        MakeOutput output = runner().run(List.of(), replayCommand("--relink", edited), "compiling the changed files");
+        MakeOutput output = runner().run(NO_ENVIRONMENT, replayCommand("--relink", edited), "compiling the changed files");
         if (output.status() == NOT_RECORDED) {
             return image(edited);
         }
@@ -164,7 +169,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Runs {@code make Image}, with a time estimate for the {@code outdated} objects. */
     private MakeOutput makeImage(List<String> outdated) throws IOException {
         Consumer<List<String>> estimate = progress.compiling(workspace.source(), outdated);
-        return requireNoError(runner().run(List.of(), makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
+        return requireNoError(runner().run(NO_ENVIRONMENT, makeCommand("Image"), soFar -> estimate.accept(soFar.started())));
     }
 
     /** Throws a {@link CompileError} unless make has succeeded and has left both the Image and vmlinux. */
@@ -179,14 +184,14 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
     /** Runs one-line shell commands in parallel, in the object directory. The status is 0 if all succeed. */
     MakeOutput runAll(List<String> commands, String phase) throws IOException {
         if (commands.isEmpty()) {
-            return new MakeOutput("", 0);
+            return new MakeOutput("", /* status= */ 0);
         }
         Path list = Files.write(workspace.objects().resolve(".commands"), commands);
         List<String> program = inObjectDirectory();
         // xargs gives each line of the list to a shell of its own.
         program.addAll(
                 List.of("xargs", "-a", list.toString(), "-d", "\\n", "-n1", "-P" + BuildProgress.JOBS, "sh", "-c"));
-        MakeOutput output = runner().run(List.of(), program, phase);
+        MakeOutput output = runner().run(NO_ENVIRONMENT, program, phase);
         Files.delete(list);
         return output;
     }
@@ -200,7 +205,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
         List<String> withoutSuffix =
                 files.stream().map(file -> file.replaceFirst("\\.c$", "")).toList();
         Consumer<List<String>> estimate = progress.compiling(workspace.source(), withoutSuffix);
-        MakeOutput output = runner().run(List.of(), program, soFar -> estimate.accept(soFar.started()));
+        MakeOutput output = runner().run(NO_ENVIRONMENT, program, soFar -> estimate.accept(soFar.started()));
         if (output.status() != 0) {
             throw new Unsupported("--gdb: cannot add debug information; see " + runner().saveLog(output));
         }
@@ -277,7 +282,7 @@ record Make(Workspace workspace, Toolchain tools, Set<String> strict, BuildProgr
      * Returns the command that replays recorded sub-makes.
      *
      * @param mode {@code --visit} replays the sub-makes of the directories that hold the files. {@code --relink}
-     *     replays those that read the files, and then links the Image.
+     *     replays the sub-makes that read the files, and then links the Image.
      */
     private List<String> replayCommand(String mode, Set<String> files) {
         List<String> command = inObjectDirectory();

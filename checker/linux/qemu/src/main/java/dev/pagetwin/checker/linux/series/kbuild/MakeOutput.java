@@ -59,7 +59,7 @@ record MakeOutput(String text, int status) {
         return groups(STARTED);
     }
 
-    /** The objects whose compiler ended with a status, without the suffix. */
+    /** Returns the objects whose compiler exited with the status {@code code}, as paths without the suffix. */
     List<String> endedWith(int code) {
         return groups(Pattern.compile("(?m)^make.*[ \\[](\\S+)\\.o] Error " + code + "$"));
     }
@@ -71,7 +71,7 @@ record MakeOutput(String text, int status) {
                 .toList();
     }
 
-    /** Returns whether make failed for another reason than that files were skipped or only parsed. */
+    /** Returns whether make had a real error. The deliberate failures for skipped or only parsed files do not count. */
     boolean hasError() {
         if (status == 0) {
             return false;
@@ -105,11 +105,15 @@ record MakeOutput(String text, int status) {
         Matcher tool = MISSING_TOOL.matcher(text);
         String reason = tool.find() ? " without " + tool.group(1) + ", which is not installed" : "";
         Set<String> sources = new TreeSet<>();
+        // make names only the object, whose source may be a C or an assembly file.
         endedWith(FAILED).forEach(stem -> sources.addAll(List.of(stem + ".c", stem + ".S")));
         return new CompileError(reason, log, errors(), sources);
     }
 
-    /** Returns the lines to show: they start just before the first error, and cut no error short. */
+    /**
+     * Returns the lines to show: they start a few lines before the first error. After {@link #ENOUGH_LINES} lines, they
+     * end where the next error begins.
+     */
     private List<String> errors() {
         List<String> lines =
                 text.lines().filter(CHATTER.asMatchPredicate().negate()).toList();
@@ -119,8 +123,8 @@ record MakeOutput(String text, int status) {
         int from = errorIndexes.length == 0 ? 0 : Math.max(0, errorIndexes[0] - CONTEXT_LINES);
         int[] omittedErrors =
                 IntStream.of(errorIndexes).filter(i -> i >= from + ENOUGH_LINES).toArray();
-        List<String> shown =
-                new ArrayList<>(lines.subList(from, omittedErrors.length == 0 ? lines.size() : omittedErrors[0]));
+        int end = omittedErrors.length == 0 ? lines.size() : omittedErrors[0];
+        List<String> shown = new ArrayList<>(lines.subList(from, end));
         if (omittedErrors.length > 0) {
             shown.add("and " + Phrases.count(omittedErrors.length, "more error"));
         }

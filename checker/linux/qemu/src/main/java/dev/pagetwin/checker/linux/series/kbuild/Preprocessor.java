@@ -20,15 +20,15 @@ import java.util.stream.Stream;
 /**
  * Runs {@code gcc -E} on the sources that are in the workspace, and caches the output for {@link HeaderUsers}.
  *
- * <p>The {@link CommonHeaders} would be most of each file's output. So each variant of them is preprocessed once, and
- * gives its code and the list of its macros. A file that uses the variant is then preprocessed with only those macros
- * in place of the headers, so that its output has only its own part.
+ * <p>The {@link CommonHeaders} would be most of each file's output. They come in a few <em>variants</em>. Each variant
+ * is preprocessed only once, which gives its code and the list of its macros. A file that uses the variant is then
+ * preprocessed with only those macros in place of the headers, so that its output has only its own part.
  *
  * @param directory holds {@code KEY.i} and {@code KEY.err} for each run of gcc; an existing output is not made again
  * @param version the key of the sources and the config
  */
 record Preprocessor(Make make, Path directory, String version) {
-    /** Where gcc writes, in the object directory. Only complete files are moved on from there. */
+    /** Where gcc writes, in the object directory. Complete files are then moved into the cache. */
     private static final String UNFINISHED = ".preprocessing/";
 
     /** Keeps warnings from failing the run, and gives {@code __COUNTER__} a fixed value. */
@@ -90,8 +90,8 @@ record Preprocessor(Make make, Path directory, String version) {
     }
 
     /**
-     * Returns the name of the header with a variant's macros. gcc's output has this name, so it must be the same before
-     * and after the change.
+     * Returns the name of the header with a variant's macros. The name appears in gcc's output, which is compared
+     * before and after a change to headers. So the name must not depend on the version of the sources.
      */
     private static String macroHeader(CommonHeaders common) {
         return Digest.of(common.toString()) + ".h";
@@ -108,8 +108,8 @@ record Preprocessor(Make make, Path directory, String version) {
     }
 
     /**
-     * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files go first, so that
-     * each {@code .i} file there has one.
+     * Runs shell commands in parallel, and moves their outputs into the cache. The {@code .err} files are moved first,
+     * so that even after an interruption each cached {@code .i} file has its {@code .err} file.
      */
     private void run(List<String> jobs, String phase) throws IOException {
         Path unfinished = unfinished();
@@ -140,6 +140,7 @@ record Preprocessor(Make make, Path directory, String version) {
         variants(commands).forEach(common -> keys.add(key(common)));
         for (String suffix : List.of(".i", ".err")) {
             for (Path file : Directories.files(directory)) {
+                // A file's key is its name up to the first dot.
                 if (file.toString().endsWith(suffix)
                         && !keys.contains(Directories.name(file).split("\\.")[0])) {
                     Files.delete(file);

@@ -25,19 +25,20 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds the kernels of one patch series, for {@link KernelBuilder}. A <em>version</em> is the base (the tree without
- * the series) or the tree after one of the patches. To build one:
+ * the series) or the tree after one of the patches. To build a version:
  *
  * <ol>
  *   <li>{@link Jobs} computes its cache key. A kernel that is already cached is returned at once.
  *   <li>The lock of the release's {@link Workspace} is taken, and a suitable {@link ObjectSet} is made <em>active</em>.
- *       A workspace keeps several sets of object files, and make works on the active one.
+ *       A workspace keeps several sets of object files, and make works on the active set.
  *   <li>The version's sources and config are put into the workspace ({@link #configure}).
  *   <li>{@link Make} compiles what is out of date, and the kernel is stored in the cache.
  * </ol>
  *
  * <p>A series is untrusted, and a build runs its Makefiles, scripts and host programs. So a series works on a copy of
- * the base's objects. Another series may reuse that copy only if its build would run the same code, which the
- * <em>lineage</em> digest tells ({@link Jobs#lineage}).
+ * the base's objects. Another series may reuse that copy only if its build would run the same code on the host. The
+ * <em>lineage</em> is a digest of that code ({@link Jobs#lineage}). A set of objects records in {@code State.BUILT} the
+ * key of its last complete build, or nothing if that build did not finish.
  */
 final class SeriesBuilds {
     /** The start of the top Makefile. The groups are the major and minor version. */
@@ -168,11 +169,12 @@ final class SeriesBuilds {
 
     /**
      * Does some work under the workspace's lock, unless its result is cached. The cache is checked again while waiting
-     * for the lock, since the build that holds it may produce that result.
+     * for the lock, since the other build that holds the lock may produce the same result.
      */
     private void runLockedUnlessCached(BooleanSupplier cached, Directories.Work work) throws IOException {
         Directories.Work ifStillNeeded = locked -> {
             if (!cached.getAsBoolean()) {
+                // Wait for any processes that a killed earlier build has left running.
                 workspace.writerLock().awaitOrphans(progress);
                 work.fill(locked);
             }
@@ -189,7 +191,7 @@ final class SeriesBuilds {
     /** Does some work on a throwaway copy of the base's objects, unless {@code cached} says that its result exists. */
     void inScratch(BooleanSupplier cached, Directories.Work work) throws IOException {
         runLockedUnlessCached(cached, locked -> {
-            // Check the host's tools first, so that a missing one is not reported as a problem of a patch.
+            // Check the host's tools first, so that a missing tool is not reported as a problem of a patch.
             hostTools();
             workspace.useScratch(baseObjects());
             work.fill(locked);
@@ -226,8 +228,8 @@ final class SeriesBuilds {
     }
 
     /**
-     * Whether the base differs from the last one built in only a few C or assembly files. It then builds quickly, and
-     * an extra pass for early errors would not save time.
+     * Whether only a few C or assembly files differ between this base and the base that was built last. It then builds
+     * quickly, and an extra pass for early errors would not save time.
      */
     private boolean isSmallRebase() throws IOException {
         if (baseObjects().get(State.BUILT).isEmpty()) {
@@ -470,7 +472,7 @@ final class SeriesBuilds {
         return make.imageInOnePass(objectsToCompile);
     }
 
-    /** Whether a path is a C or assembly file, and its object is among the active ones. */
+    /** Whether a path is a C or assembly file, and the active set has its object file. */
     private boolean hasObject(String path) {
         String object = path.replaceFirst("[cS]$", "o");
         return Jobs.isSource(path) && Files.exists(workspace.objects().resolve(object));

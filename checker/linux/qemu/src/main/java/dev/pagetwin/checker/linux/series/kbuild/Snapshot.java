@@ -73,7 +73,10 @@ public final class Snapshot {
 
     private final Path tree;
     private final Overlay overlay;
-    /** The directory that remembers digests between runs: of each stamp, and of each whole version. */
+    /**
+     * The directory that remembers digests between runs. It has the digest of each file, by the file's stamp, and the
+     * digest of each whole version.
+     */
     private final Path index;
 
     private final BuildProgress progress;
@@ -81,7 +84,7 @@ public final class Snapshot {
     private final String listing;
 
     private final String listingDigest;
-    /** The snapshot of the tree without an overlay, or null if this is that snapshot. */
+    /** The snapshot of the tree without an overlay, or null if this snapshot itself has no overlay. */
     private final @Nullable Snapshot disk;
     /** The cached result of {@link #files()}. */
     private @Nullable SortedMap<String, String> files;
@@ -148,7 +151,8 @@ public final class Snapshot {
     }
 
     /**
-     * Returns whether a build, an editor or a check has made a file.
+     * Returns whether a file is a <em>product</em> and no source: it was made by a build, an editor or a run of
+     * pagetwin.
      *
      * @param exists tells which other paths the tree has
      */
@@ -298,8 +302,8 @@ public final class Snapshot {
     }
 
     /**
-     * Whether a file of the tree still has the stamp that {@link #list} gave it. Always false for a file that was very
-     * recent then.
+     * Whether a file of the tree still has the stamp that {@link #list} gave it. Always false for a file that had only
+     * just been changed when it was listed, since its stamp got a random suffix.
      */
     boolean hasListedStamp(String path) {
         try {
@@ -333,7 +337,7 @@ public final class Snapshot {
         if (Files.isSymbolicLink(file)) {
             Path parent = Directories.parent(file);
             Path target = parent.resolve(Files.readSymbolicLink(file)).normalize();
-            // Edits behind such a link would go unnoticed.
+            // A link that leaves the tree is refused, since edits of its target would not change the digest.
             if (!target.startsWith(tree) && Files.exists(file)) {
                 throw new BadInput(file + ": links to " + target + ", which is outside the tree");
             }

@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  *
  * <p>make decides by modification times, and several {@link ObjectSet}s share this one copy. So each set has a
  * <em>manifest</em> of the sources as its make last saw them, and an unchanged file gets its old time back when the set
- * becomes active again. The copy has a manifest too, of what is on disk now.
+ * becomes active again. The copy itself has a further manifest, which describes the files that are on disk now.
  *
  * <p>A manifest maps each path to a <em>stamp</em>: the file's digest, a mark, a space, and the file's modification
  * time in microseconds. The mark is a plus if the file is compiled without the precompiled header, and otherwise a
@@ -40,10 +40,11 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
     private static final long LONG_AGO = 1_000_000_000_000_000L;
 
     /**
-     * Makes the copy equal to a version. Files that differ from what the active set last saw get the present time, and
-     * the others the time that they had then.
+     * Makes the copy equal to a version. A file that has changed since the active set's last make gets the current
+     * time, so that make rebuilds it. Any other file gets back the modification time that it had in that make.
      *
-     * @param strict the C files that get no precompiled header; a file that joins or leaves them counts as edited
+     * @param strict the C files that get no precompiled header; a file counts as edited if it was added to or removed
+     * from this set since the last make
      * @return the paths that differ from what the active set last saw
      * @throws BadInput if a path leaves the tree, or names both a file and a directory
      */
@@ -53,7 +54,8 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         // The set's last build is no longer valid. The time of this write serves as the present time, because the file
         // system's clock lags behind the JVM's.
         set.set(State.BUILT, "");
-        long now = oldStamps.isEmpty()
+        boolean isNewSet = oldStamps.isEmpty();
+        long now = isNewSet
                 ? LONG_AGO
                 : Files.getLastModifiedTime(set.file(State.BUILT)).to(TimeUnit.MICROSECONDS);
         Map<String, String> stamps = new HashMap<>(2 * oldStamps.size());
@@ -126,7 +128,9 @@ public record SourceCopy(Workspace workspace, BuildProgress progress) {
         return outdated;
     }
 
-    /** Writes those of the paths that the version has, each with the time in its stamp. */
+    /**
+     * Writes the given files, each with the modification time from its stamp. A path that the version lacks is skipped.
+     */
     private void copyFiles(Set<String> paths, Snapshot snapshot, Map<String, String> stamps) throws IOException {
         Set<Path> createdDirectories = new HashSet<>();
         for (String path : paths) {

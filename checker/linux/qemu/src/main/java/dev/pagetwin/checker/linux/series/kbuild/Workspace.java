@@ -29,7 +29,7 @@ import java.util.Set;
  *
  * <ul>
  *   <li>{@code base-*}, one for each config. The base (the tree without the series) is trusted, so these sets are kept,
- *       and kbuild decides what another base makes out of date.
+ *       even when the base changes. kbuild then recompiles what is out of date.
  *   <li>{@code series}, a copy for the patched kernels. A series can run any command during its build, so it must not
  *       see the other sets.
  *   <li>{@code headers} for {@link HeaderObjects}, and {@code scratch} for work whose objects are thrown away.
@@ -117,7 +117,7 @@ record Workspace(BuildCache cache, Path directory) {
         if (!Files.exists(wanted.directory())) {
             List<ObjectSet> existing = baseSetsNewestFirst();
             Optional<ObjectSet> similar = mostSimilar(existing, toolsDigest, request);
-            // Without a similar set, the source of the copy does not exist, and the new set starts empty.
+            // Without a similar set, "wanted" is copied to itself. It does not exist yet, so it starts empty.
             copy(similar.orElse(wanted), wanted);
             // Delete the oldest sets, so that with the new one there are at most MAX_CONFIGS.
             for (int i = MAX_CONFIGS - 1; i < existing.size(); i++) {
@@ -136,7 +136,10 @@ record Workspace(BuildCache cache, Path directory) {
                 .toList();
     }
 
-    /** Among the sets that the same tools have built, returns the one whose config request differs least. */
+    /**
+     * Among the sets that the same tools have built, returns the set whose requested config is closest to {@code
+     * request}.
+     */
     private static Optional<ObjectSet> mostSimilar(List<ObjectSet> sets, String toolsDigest, String request)
             throws IOException {
         Optional<ObjectSet> nearest = Optional.empty();
@@ -160,7 +163,7 @@ record Workspace(BuildCache cache, Path directory) {
 
     /**
      * Switches to the objects of a series. The previous series' objects are kept if it had the same lineage and changed
-     * some of the same files. Otherwise a new copy of the base's objects leaves less to compile.
+     * some of the same files. Otherwise the series starts from a new copy of the base's objects.
      *
      * @param lineage a digest of the code that the series' build may run; see {@link Jobs#lineage}
      * @param changed the files in which the series differs from the base
@@ -169,9 +172,9 @@ record Workspace(BuildCache cache, Path directory) {
         deactivate();
         ObjectSet series = namedSet("series");
         List<String> changedBefore = series.get(State.CHANGED).lines().toList();
-        // REUSED lists objects that were kept although a header changed. If the previous series changed a file that
-        // this one does not, make would compile that file again, where a new copy might keep such an object. The kernel
-        // would then depend on which series came before.
+        // REUSED lists objects that were kept although a header changed; see HeaderObjects. Suppose that the previous
+        // series changed a file, and this series does not. In the old copy, make would compile that file again. In a
+        // new copy, its reused object might stay. The two kernels could differ, so a new copy is taken.
         boolean dependsOnHistory = !base.get(State.REUSED).isEmpty() && !changed.containsAll(changedBefore);
         boolean sameLineage = series.get(State.LINEAGE).equals(lineage);
         boolean sharesFiles = changedBefore.stream().anyMatch(changed::contains);
@@ -211,7 +214,10 @@ record Workspace(BuildCache cache, Path directory) {
         new BuildRecovery(this).repair();
     }
 
-    /** Replaces a set by a copy of another, or by nothing if that does not exist. The copy appears atomically. */
+    /**
+     * Replaces the set {@code to} by a copy of {@code from}. If {@code from} does not exist, {@code to} is only
+     * deleted. The copy appears atomically.
+     */
     private void copy(ObjectSet from, ObjectSet to) throws IOException {
         if (!Files.exists(to.objects())) {
             // The workspace gains a set, so the cache must measure it again.
