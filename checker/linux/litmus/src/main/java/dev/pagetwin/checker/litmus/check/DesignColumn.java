@@ -50,8 +50,9 @@ import java.util.stream.Stream;
  * also gives the verdicts of the test and its claims, and the notes that are printed below the table.
  *
  * <p>A <em>design</em> is an implementation of the model, in Java or C. A <em>case</em> is the test's program for one
- * value of each variable. A case is run once for each way that Linux could take. The <em>outcome</em> of a run consists
- * of <em>facts</em>, such as a call's result or a tag that was read. A <em>claim</em> is an assertion about outcomes.
+ * value of each variable. A case is run once for each path that Linux could take through it. The <em>outcome</em> of a
+ * run consists of <em>facts</em>, such as a call's result or a tag that was read. A <em>claim</em> is an assertion
+ * about outcomes.
  *
  * <p>A test's {@code any} line stands for arbitrary calls. A <em>family</em> is a set of cases that differ only in
  * the calls chosen for such lines. A <em>limit</em> is a known difference between the model and Linux, which makes some
@@ -72,7 +73,7 @@ public final class DesignColumn implements Column {
     private final Map<Object, CaseResult> results;
 
     /**
-     * The runs of each case that are shown in the table: without those that an {@code assume} line has filtered out.
+     * The runs that the table shows, by the case's key. Runs that break an {@code assume} line are left out.
      */
     private final Map<Object, CaseRuns> runs = new HashMap<>();
     /** Tells whether the user has interrupted the command. */
@@ -89,13 +90,15 @@ public final class DesignColumn implements Column {
         this.stop = stop;
     }
 
-    /** Runs every case of a test. A failure does not end it, since the table is to say which cases fail. */
+    /**
+     * Runs every case of a test. A failing case does not stop the test, since the table must show all cases that fail.
+     */
     public static DesignColumn run(Litmus test, Design design, Compare compare, Progress progress, Stop stop) {
         CaseRunner runner = new CaseRunner(design, compare);
         Map<Object, CaseResult> results = new LinkedHashMap<>();
         String name = test.fileName() + " on " + design.name();
-        // The callback returns why a case is skipped, or null. That shows only when the case is run, so the callback
-        // also collects the results.
+        // The callback returns why a case is skipped, or null. We can only find that out by running the case, so the
+        // callback runs it and stores the result too.
         RunnableCases runnable = RunnableCases.of(test, PAGE_SIZE, testCase -> {
             if (stop.requested()) {
                 return "interrupted";
@@ -117,7 +120,7 @@ public final class DesignColumn implements Column {
 
     /**
      * Moves the results of a family into the table, without the runs that break an {@code assume} line. If no run meets
-     * the assumptions, all are kept, so that the table shows why the test is inconclusive.
+     * the assumptions, all runs are kept, so that the table shows why the test is inconclusive.
      */
     private void addFamily(List<Litmus.Case> family) {
         Litmus test = runnable.test();
@@ -127,7 +130,7 @@ public final class DesignColumn implements Column {
             CaseRuns kept = runsOf(testCase);
             Variant variant = Variant.exactly(testCase.program());
             result.outcomes().forEach((rawOutcome, tally) -> {
-                // Numbers the calls as the test does, rather than as the program with the chosen calls does.
+                // The calls chosen for "any" have shifted the call numbers. Go back to the numbers in the test's file.
                 Answer outcome = testCase.choice().asWritten(rawOutcome);
                 if (appliesAssumptions && test.rulesOut(testCase, outcome)) {
                     filteredRuns += tally.count();
@@ -151,7 +154,7 @@ public final class DesignColumn implements Column {
         return Optional.ofNullable(results.get(testCase.key())).orElseThrow();
     }
 
-    /** All outcomes of a case, including those that break an {@code assume} line. */
+    /** All outcomes of a case, including the outcomes that break an {@code assume} line. */
     private List<Answer> outcomesOf(Litmus.Case testCase) {
         return resultOf(testCase).outcomes().keySet().stream()
                 .map(testCase.choice()::asWritten)
@@ -195,7 +198,7 @@ public final class DesignColumn implements Column {
         return differences;
     }
 
-    /** For each limit that shows in an outcome of some cases, the names of the facts that it has made unknown. */
+    /** Maps each limit that these cases have run into to the names of the facts that it has made unknown. */
     private Map<ModelLimit, Set<String>> limitsMet(List<Litmus.Case> cases) {
         Map<ModelLimit, Set<String>> limits = new LinkedHashMap<>();
         for (Litmus.Case testCase : cases) {
@@ -264,7 +267,7 @@ public final class DesignColumn implements Column {
         return true;
     }
 
-    /** The table of all cases, except those whose runs were all left out by {@code assume} lines. */
+    /** The table of all cases, except for a case that has lost all its runs to {@code assume} lines. */
     public OutcomeTable<DesignColumn> table() {
         return table(testCase -> true);
     }
@@ -283,7 +286,10 @@ public final class DesignColumn implements Column {
         return !runsOf(testCase).hasRun() && !resultOf(testCase).outcomes().isEmpty();
     }
 
-    /** The first failure for each reason. With {@code any}, that is one with the fewest calls. */
+    /**
+     * The first failure for each reason. The cases of {@code any} are sorted by length, so the first failure is also
+     * the shortest.
+     */
     public List<DesignFailure> failures() {
         Map<String, DesignFailure> byReason = new LinkedHashMap<>();
         for (Litmus.Case testCase : runnable.test().cases()) {
@@ -309,6 +315,7 @@ public final class DesignColumn implements Column {
                     .filter(DesignColumn::isRefuted)
                     .map(UnmetClaim::claim)
                     .toList();
+            // inGap() marks a claim as broken only where the model is known to differ from Linux.
             claims.replaceAll(unmet -> {
                 boolean isBrokenOnlyInGaps = isRefuted(unmet) && !brokenOutsideGaps.contains(unmet.claim());
                 return isBrokenOnlyInGaps ? unmet.inGap() : unmet;
@@ -349,7 +356,7 @@ public final class DesignColumn implements Column {
 
     /** What the model could not run or tell, for the verdict. */
     private LitmusEvidence.ModelLimits modelLimits() {
-        // The reason of the first case that did not make all its runs.
+        // Why the first incomplete case did not make all its runs. Stays null if every case is complete.
         String runsLeftOut = null;
         for (CaseResult result : results.values()) {
             if (runsLeftOut == null) {
@@ -403,8 +410,8 @@ public final class DesignColumn implements Column {
     }
 
     /**
-     * The lines below the table, which say what the runs have reached and left out. A test that misses its target still
-     * passes, so the user needs them to trust a PASS.
+     * The lines below the table, which say what the runs have reached and left out. A test passes even if it never
+     * reaches the situation that it was written for, so the user needs these lines to trust a PASS.
      */
     public List<String> notes() {
         OutcomeTable<DesignColumn> table = table();
@@ -420,7 +427,8 @@ public final class DesignColumn implements Column {
             statements.add("assume left out " + Phrases.count(filteredRuns, "run"));
         }
         for (List<Litmus.Case> family : Litmus.families(runnable.test().cases())) {
-            // A note of a case says that a setting had no effect. It is shown only if the whole family has it.
+            // A note of a case says that a setting had no effect. It is shown only if every case of the family has that
+            // note.
             Set<String> common = new LinkedHashSet<>(resultOf(family.get(0)).notes());
             family.forEach(testCase -> common.retainAll(resultOf(testCase).notes()));
             statements.addAll(common);

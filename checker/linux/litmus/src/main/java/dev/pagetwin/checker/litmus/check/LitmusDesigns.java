@@ -38,7 +38,7 @@ import java.util.function.Predicate;
  * which is compared with the specification. Its runs of a test make one column of that test's table of outcomes.
  *
  * <p>{@link #run} is for designs alone. {@link #runBeside} adds the designs to tables that real kernels have filled. An
- * instance accumulates verdicts, so use it for one such call.
+ * instance accumulates verdicts, so call only one of these two methods, and only once.
  */
 public final class LitmusDesigns {
     /** A design, how it is judged, and the heading of its column. */
@@ -48,7 +48,8 @@ public final class LitmusDesigns {
      * What the designs add to a comparison of kernels.
      *
      * @param columns the results in the designs' columns
-     * @param run the same results as reports show them, followed by those for code that no test has executed
+     * @param run the same results in the form that reports need, followed by results for the code that no test has
+     *     executed
      */
     public record AddedColumns(List<ColumnResult> columns, RunResult run) {
         /** No design has run. */
@@ -66,8 +67,8 @@ public final class LitmusDesigns {
     private final Set<String> caveats = new LinkedHashSet<>();
 
     /**
-     * One result for each test and design. The last line counts these, and not their claims, counterexamples and
-     * tables.
+     * One result for each test and design. The last line of the output counts only these results. It does not count the
+     * extra results for claims, counterexamples and tables.
      */
     private final List<TestResult> verdicts = new ArrayList<>();
 
@@ -122,7 +123,7 @@ public final class LitmusDesigns {
         addUntestedCode(results);
         List<String> notes = new ArrayList<>();
         designs.forEach(subject -> notes.addAll(DesignCoverage.notes(subject.design, failed)));
-        return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), null, null));
+        return new AddedColumns(columns, new RunResult(results, notes, String.join(", ", caveats), /* json= */ null, /* html= */ null));
     }
 
     /** Runs a test on the only design. The test's own result comes first, and carries the table. */
@@ -135,24 +136,24 @@ public final class LitmusDesigns {
         return results;
     }
 
-    /** Runs a test on each design. A result for the joint table comes first, and then those of its columns. */
+    /** Runs a test on each design. A result for the joint table comes first, followed by the results of each design. */
     private List<TestResult> runOnSeveralDesigns(Litmus test) {
         JointTable table = new JointTable();
-        List<ColumnResult> ofColumns = addColumns(test, table);
+        List<ColumnResult> columnResults = addColumns(test, table);
         List<TestResult> results = new ArrayList<>();
         if (!table.isEmpty()) {
-            results.add(LitmusVerdicts.judge(new JointOutcomes(table, ofColumns)));
+            results.add(LitmusVerdicts.judge(new JointOutcomes(table, columnResults)));
         }
-        ofColumns.forEach(column -> results.add(column.forReports()));
+        columnResults.forEach(column -> results.add(column.forReports()));
         return results;
     }
 
     /** Adds a result for the code of each design that no test has executed. */
     private void addUntestedCode(List<TestResult> results) {
         for (Judged subject : designs) {
-            List<TestResult> gaps = DesignCoverage.gaps(subject.design);
-            results.addAll(gaps);
-            verdicts.addAll(gaps);
+            List<TestResult> untestedCode = DesignCoverage.gaps(subject.design);
+            results.addAll(untestedCode);
+            verdicts.addAll(untestedCode);
         }
     }
 
@@ -168,6 +169,7 @@ public final class LitmusDesigns {
         }
         List<ColumnResult> results = new ArrayList<>();
         for (Judged subject : designs) {
+            // If the user has asked for the reference design, reuse the column that was just computed.
             DesignColumn column =
                     reference != null && subject.design == Designs.reference() ? reference : runColumn(test, subject);
             if (!column.table().test().cases().isEmpty()) {
@@ -209,6 +211,7 @@ public final class LitmusDesigns {
     }
 
     private TestResult shrinkAndWrite(Judged subject, DesignFailure failure) {
+        // The two zeros mean that the amount of work is not known.
         context.progress().at("shrinking a failure of " + subject.heading, 0, 0);
         Counterexample counterexample = failure.shrunk(subject.design, subject.compare, context.stop());
         return writer.write(counterexample, subject.design, Wrap.words("", failure.origin()));

@@ -6,7 +6,8 @@ import java.util.List;
 
 /**
  * Turns the facts that an {@code observe} call has for one page into three cells of the table that {@link EndState}
- * prints, such as "writable, dirty", "anon, tagged" and "-". A question mark stands for what is unknown.
+ * prints, such as "writable, dirty", "anon, tagged" and "-". A <em>fact</em> is a named value, such as
+ * {@code present=yes}. A question mark stands for an unknown value.
  *
  * @param call the index of the {@code observe} in the outcome
  * @param page the index of the page in that call
@@ -16,7 +17,7 @@ record PageCells(Answer outcome, int call, int page) {
 
     /** The PTE, the page and the swap slot. */
     List<String> cells() {
-        return List.of(pte(), frame(), slot());
+        return List.of(pte(), physicalPage(), slot());
     }
 
     private String pte() {
@@ -27,6 +28,7 @@ record PageCells(Answer outcome, int call, int page) {
             return has("swapped") ? "swap entry" : "none";
         }
         List<String> words = new ArrayList<>(List.of(permission()));
+        // On arm64, the hardware marks a writable PTE as dirty by clearing its read-only bit.
         if (has("sw-dirty") || has("write") && value("read-only").equals(Answer.NO)) {
             words.add("dirty");
         } else if (isUnknown("sw-dirty")) {
@@ -47,7 +49,7 @@ record PageCells(Answer outcome, int call, int page) {
         return has("write") ? "writable" : "read-only";
     }
 
-    private String frame() {
+    private String physicalPage() {
         if (!has("resident")) {
             return isUnknown("resident") ? UNKNOWN : Answer.NOTHING;
         }
@@ -55,9 +57,10 @@ record PageCells(Answer outcome, int call, int page) {
             return "zero page";
         }
         List<String> words = new ArrayList<>(List.of(kind()));
-        addNumber(words, Answer.ORDER, "0");
+        addNumber(words, Answer.ORDER, /* usual= */ "0");
         addFlag(words, "dirty", "PG_dirty");
         addFlag(words, "mte-tagged", "tagged");
+        // A mapcount is only worth printing if the page is mapped more than once.
         if (!value("mapcount").equals("0")) {
             addNumber(words, "mapcount", "1");
         }
@@ -85,6 +88,7 @@ record PageCells(Answer outcome, int call, int page) {
         return words.isEmpty() ? Answer.NOTHING : String.join(", ", words);
     }
 
+    /** Adds {@code word} if the fact is true, and {@code word?} if it is unknown. */
     private void addFlag(List<String> words, String fact, String word) {
         if (has(fact) || isUnknown(fact)) {
             words.add(has(fact) ? word : word + UNKNOWN);
@@ -108,6 +112,7 @@ record PageCells(Answer outcome, int call, int page) {
 
     private String value(String fact) {
         List<String> values = outcome.values(call, fact);
+        // A single value stands for all pages.
         return values.get(page % values.size());
     }
 }

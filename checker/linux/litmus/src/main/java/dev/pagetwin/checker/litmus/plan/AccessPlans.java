@@ -46,7 +46,9 @@ import java.util.function.Predicate;
  * <p>A plan lists the operations of the specification that Linux takes for a call. It is built from the combinators of
  * {@link Plans}, in which {@code m} is the model's current state. {@code take} runs an operation, and {@code attempt}
  * does so only if its guard allows it. {@code given} builds a plan from the state at that point. {@code first} runs the
- * first plan that can run, and {@code either} explores all of them. {@code show} adds a value to the call's outcome.
+ * first plan that can run, and {@code either} explores all of them. {@code show} adds a value to the call's outcome,
+ * and {@code returns} ends the call. {@code byRelease} has one plan for Linux 6.12 and one for 7.3. {@code lacks} gives
+ * up on what is not modelled. {@code DONE} does nothing, and {@code WAIT} waits for another task.
  *
  * <p>Most plans here have one shape: {@code readFaults(va).thenAccess(access, onSignal)}. That takes page faults
  * until the PTE permits the access, and then runs {@code access}. If the access is refused, it runs the plan that
@@ -57,7 +59,7 @@ import java.util.function.Predicate;
  */
 record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** In these calls the kernel makes the access, and returns an error in place of a signal. */
-    private static final Set<CallType> BY_KERNEL = EnumSet.of(
+    private static final Set<CallType> KERNEL_ACCESSES = EnumSet.of(
             CallType.VM_READ,
             CallType.VM_WRITE,
             CallType.MEM_READ,
@@ -85,11 +87,11 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** Reports a refused access: as a signal, or as an error if the kernel has made the access. */
     private Plan signal(String signalName) {
-        return show(Remark.Kind.SIGNAL, BY_KERNEL.contains(call.type()) ? "error" : signalName);
+        return show(Remark.Kind.SIGNAL, KERNEL_ACCESSES.contains(call.type()) ? "error" : signalName);
     }
 
-    /** What a refused read reports: its signal, and no value of the given kind. */
-    private Function<String, Plan> signalAndNo(Remark.Kind kind) {
+    /** The handler for a refused read. It reports the signal, and a dash in place of the data or tag. */
+    private Function<String, Plan> signalWithoutValue(Remark.Kind kind) {
         return signalName -> sequence(signal(signalName), show(kind, Remark.NOTHING));
     }
 
@@ -103,6 +105,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         Plan noData = show(Remark.Kind.DATA, Remark.NOTHING);
         Plan noTag = show(Remark.Kind.TAG, Remark.NOTHING);
         FaultPlans faults = readFaults(va);
+        // If the load of the data has succeeded, its signal (none) is reported already.
         Plan readTag = faults.thenAccess(loadTag(va, granule), signalName -> noTag);
         return faults.thenAccess(
                 sequence(loadData(va), readTag), signalName -> sequence(signal(signalName), noData, noTag));
@@ -110,25 +113,26 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /** A load from the first page, which shows the data that it has read. */
     Plan load() {
-        return readFaults(span.va()).thenAccess(loadData(span.va()), signalAndNo(Remark.Kind.DATA));
+        return readFaults(span.va()).thenAccess(loadData(span.va()), signalWithoutValue(Remark.Kind.DATA));
     }
 
     /** A load through a read-only pin, which needs an exclusive page. */
     Plan pinnedLoad() {
         FaultPlans faults = readFaults(span.va());
-        return faults.thenAccess(sequence(faults.unshare(), load()), signalAndNo(Remark.Kind.DATA));
+        return faults.thenAccess(sequence(faults.unshare(), load()), signalWithoutValue(Remark.Kind.DATA));
     }
 
     /** The instruction that loads a granule's allocation tag. */
     Plan ldg() {
         return readFaults(span.va())
                 .thenAccess(
-                        sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalAndNo(Remark.Kind.TAG));
+                        sequence(NO_SIGNAL, loadTag(span.va(), call.get(Arg.GRANULE))), signalWithoutValue(Remark.Kind.TAG));
     }
 
     /** A load through a tagged pointer. A tag check fault follows if the pointer's tag is not the granule's. */
     Plan checkedLoad() {
         Op ldg = new Ldg(span.mm(), span.va(), call.get(Arg.GRANULE));
+        // Applying ldg only previews the granule's tag. It does not change the machine.
         Predicate<Machine> mismatch =
                 m -> ldg.apply(m).result() instanceof Result.Value tag && tag.value() != call.get(Arg.TAG);
         return readFaults(span.va())
@@ -139,15 +143,17 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     Plan peek() {
         Plan peek = sequence(
                 NO_SIGNAL, takeAndShow(Remark.Kind.TAG, new Ptrace.Peek(span.mm(), span.va(), call.get(Arg.GRANULE))));
-        return readFaults(span.va()).thenAccess(peek, signalAndNo(Remark.Kind.TAG));
+        return readFaults(span.va()).thenAccess(peek, signalWithoutValue(Remark.Kind.TAG));
     }
 
-    /** Loads from a page whose faults are over, shows the data, and marks the PTE as accessed. */
+    /** Loads from a page that needs no more faults, shows the data, and marks the PTE as accessed. */
     private Plan loadData(Va va) {
         return sequence(NO_SIGNAL, takeAndShow(Remark.Kind.DATA, new Load(span.mm(), va)), touch(va));
     }
 
-    /** Loads a tag from a page whose faults are over, and shows it. Without {@code PROT_MTE} every tag reads as 0. */
+    /**
+     * Loads a tag from a page that needs no more faults, and shows it. Without {@code PROT_MTE} every tag reads as 0.
+     */
     private Plan loadTag(Va va, int granule) {
         return sequence(
                 first(takeAndShow(Remark.Kind.TAG, new Ldg(span.mm(), va, granule)), show(Remark.Kind.TAG, 0)),
@@ -193,7 +199,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
             return NO_SIGNAL;
         }
         Op stg = new Stg(span.mm(), va, granule, valueWritten(va, granule));
-        return writeFaults(va).thenAccess(sequence(attempt(stg), given(m -> storeTags(va, granule + 1))), this::signal);
+        Plan storeRemainingTags = given(m -> storeTags(va, granule + 1));
+        return writeFaults(va).thenAccess(sequence(attempt(stg), storeRemainingTags), this::signal);
     }
 
     /** The byte or tag that the call writes to one granule of a page. */
@@ -220,7 +227,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     /** {@code MADV_POPULATE_READ} and {@code MADV_POPULATE_WRITE}. */
     Plan populate(boolean write) {
         return span.untilHole(part -> part.eachPage(va -> {
-            FaultPlans faults = new FaultPlans(span.mm(), va, write, sizes, returns("ENOMEM"));
+            FaultPlans faults = new FaultPlans(span.mm(), va, write, sizes, /* outOfMemory= */ returns("ENOMEM"));
             Function<String, Plan> onRefusal = signalName -> returns(signalName.equals("SIGBUS") ? "EFAULT" : "EINVAL");
             return faults.thenAccess(write ? touchForWrite(va) : DONE, onRefusal);
         }));
@@ -241,7 +248,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /**
      * {@code mm_populate}, if the call has {@code populate=yes}. A writable private VMA gets write faults, and any
-     * other read faults.
+     * other VMA gets read faults.
      *
      * @param refused runs for a page that cannot be faulted in
      */
@@ -256,7 +263,8 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
 
     /**
      * Runs an mprotect. If that makes a locked private VMA writable, Linux then breaks COW there with write faults,
-     * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so both are offered.
+     * unless the VMA was locked with {@code MLOCK_ONFAULT}. The model does not record that flag, so the plan explores
+     * both possibilities.
      */
     Plan populatingLocked(Plan mprotect) {
         return given(before -> sequence(mprotect, given(after -> populateNewlyWritable(before, after))));
@@ -277,10 +285,11 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
         return vma != null && vma.locked() && !vma.shared() && vma.prot().writable() == writable;
     }
 
-    /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it away from its frame. */
+    /** {@code MADV_SOFT_OFFLINE}: faults the page in, and migrates it to another physical page. */
     Plan softOffline() {
         Plan onSmallZeroPage = byRelease(returns("EIO"), returns("ENOTRECOVERABLE"));
-        // The huge zero page gives EIO on both releases, and the model does not tell it from the small one.
+        // The huge zero page gives EIO on both releases. The model cannot tell the huge zero page from the small zero
+        // page, so with THP either result is possible.
         Plan onZeroPage = sizes.pmd() ? either(onSmallZeroPage, returns("EIO")) : onSmallZeroPage;
         Plan offline = given(m -> {
             Pfn page = m.mm(span.mm()).page(span.va());
@@ -298,6 +307,7 @@ record AccessPlans(Call call, Span span, FolioSizes sizes) {
     private boolean isCachedAndUnmapped(Machine m) {
         Offset offset = m.offset(span.mm(), span.va());
         Pte.Swap entry = m.mm(span.mm()).swap(span.va());
+        // Only a mapping of the shmem file has an offset.
         if (offset != null) {
             return m.mm(span.mm()).mapped(span.va()) == null && m.file().resident(offset) != null;
         }

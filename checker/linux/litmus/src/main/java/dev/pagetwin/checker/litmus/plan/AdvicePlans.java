@@ -105,7 +105,10 @@ final class AdvicePlans {
                         when(m -> isLazyFreedOnlyByLinux(m, span, folio), meets(PlanLimit.FREE_OF_SHARED_PAGE))));
     }
 
-    /** Marks the folio at an address as lazyfree in one batch. Not enabled unless the range maps all of it. */
+    /**
+     * Marks the folio at an address as lazyfree in one batch. The plan cannot run unless the range maps the whole
+     * folio.
+     */
     private static Plan freeWholeFolio(Span span, Va va) {
         return given(m -> {
             Pte.Present pte = m.mm(span.mm()).present(va);
@@ -125,6 +128,7 @@ final class AdvicePlans {
      */
     private static boolean isLazyFreedOnlyByLinux(Machine m, Span span, Pfn head) {
         Folio folio = m.folio(head);
+        // cached() means "in the swap cache". sparesOtherProcesses() is the model's own condition for marking a folio.
         boolean skipsSharingCheck = !folio.lazyFree() && !folio.dirty() && !folio.cached();
         return skipsSharingCheck
                 && !LazyFree.sparesOtherProcesses(m, span.mm(), head)
@@ -136,6 +140,7 @@ final class AdvicePlans {
     private static Plan splitPartlyCovered(Span span) {
         return span.eachFolio(folio -> given(m -> {
             Plan split = MigrationPlans.split(folio, /* order= */ 0);
+            // Both plans allow both results. They differ in which result is the usual one.
             Plan keep = prefer(DONE, split);
             Plan splitIfPossible = prefer(split, DONE);
             if (span.mapsWhole(m, folio)) {
@@ -147,11 +152,12 @@ final class AdvicePlans {
 
     /**
      * {@code MADV_HUGEPAGE} and {@code MADV_NOHUGEPAGE}. Their only effect here is to split a PMD mapping that crosses
-     * an end of the range. The model's VMAs lack the two flags, so whoever runs the plan must skip the tests in which
-     * they would matter.
+     * an end of the range. The model's VMAs do not have {@code VM_HUGEPAGE} and {@code VM_NOHUGEPAGE}. So the caller
+     * must skip any test in which these flags would matter.
      */
     static Plan adviseHugePages(Span span) {
         return span.eachPage(va -> given(m -> {
+            // The start of the PMD mapping that contains va, or null if va is not PMD-mapped.
             Va pmdStart = m.mm(span.mm()).leafOf(va);
             if (pmdStart == null) {
                 return DONE;
@@ -169,7 +175,7 @@ final class AdvicePlans {
             SlotId slot = Willneed.slotAt(m, span.mm(), va);
             return slot == null
                     ? DONE
-                    : first(Allocation.forSwapRead(slot, 0, page -> new Willneed(span.mm(), va, page)), DONE);
+                    : first(Allocation.forSwapRead(slot, /* order= */ 0, page -> new Willneed(span.mm(), va, page)), DONE);
         }));
     }
 
@@ -192,10 +198,11 @@ final class AdvicePlans {
 
     /**
      * Ends the call as unsupported if the model cannot tell whether Linux considers a folio shared. Linux 7.3 tracks
-     * only two processes for each large folio. Once a third has mapped it, the folio may seem shared when it no longer
-     * is.
+     * only two processes for each large folio. Once a third process has mapped it, the folio may seem shared when it no
+     * longer is.
      */
     private static Plan skipIfSharingIsInDoubt(Pfn folio) {
+        // A plan in its raw form. "choosing" knows the run's history, which the machine's state does not record.
         return (m, choosing) -> {
             boolean isInDoubt = m.pagesOf(folio).size() > 1
                     && choosing.mayHaveHadThreeProcesses(m, folio)
@@ -222,13 +229,14 @@ final class AdvicePlans {
 
     /**
      * Collapses one aligned range. The pages are swapped in and copied to a large folio, or the collapse gives up at a
-     * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, such as one that is in swap or was
-     * just forked.
+     * page that needs I/O. Linux 6.12 also skips a range without a writable PTE, for example a range that is in swap or
+     * was just forked.
      */
     private static Plan collapse(MmId mm, Va start, int order, FolioSizes sizes) {
         List<Va> pages = new Span(mm, start, 1 << order).pages();
         return given(m -> {
-            if (m.offset(mm, start) != null) {
+            boolean isShmem = m.offset(mm, start) != null;
+            if (isShmem) {
                 return lacks("large shmem folios");
             }
             List<Plan> alternatives = new ArrayList<>();
@@ -252,7 +260,7 @@ final class AdvicePlans {
     /**
      * The pages at which the plan lets a collapse give up. Linux may give up at any page whose read from an
      * asynchronous device has not ended. Each alternative costs an expensive run with a THP, so only the first and the
-     * last such page are tried.
+     * last of these pages are tried.
      */
     private static List<Va> firstAndLastNeedingIo(Machine m, MmId mm, List<Va> pages) {
         List<Va> needingIo =
@@ -260,7 +268,7 @@ final class AdvicePlans {
         return needingIo.size() <= 2 ? needingIo : List.of(needingIo.get(0), needingIo.get(needingIo.size() - 1));
     }
 
-    /** The slot of a page, if a fault would have to wait for its I/O. A page of zeros needs none. */
+    /** The slot of a page, if a fault would have to wait for its I/O. Otherwise null. A page of zeros needs no I/O. */
     private static @Nullable SlotId slotNeedingIo(Machine m, MmId mm, Va va) {
         Pte.Swap entry = m.mm(mm).swap(va);
         if (entry == null || m.bounds().profile().device() == Profile.Device.SYNC) {
@@ -278,7 +286,7 @@ final class AdvicePlans {
             if (slot == null) {
                 return DONE;
             }
-            Plan read = Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page));
+            Plan read = Allocation.forSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page));
             return first(sequence(read, new ReadaheadPlans(mm, va).afterRead()), DONE);
         });
     }
@@ -289,12 +297,13 @@ final class AdvicePlans {
                 start -> pages,
                 va -> when(
                         m -> m.mm(mm).swap(va) != null,
-                        new FaultPlans(mm, va, /* write= */ false, sizes, DONE).thenAccess(DONE, signal -> DONE)));
+                        new FaultPlans(mm, va, /* write= */ false, sizes, /* outOfMemory= */ DONE).thenAccess(DONE, signal -> DONE)));
     }
 
     /** Allocates the large folio, copies the pages into it, and maps it. The allocation may fail by injection. */
     private static Plan copyToLargeFolio(MmId mm, Va start, int order) {
         Plan allocate = Allocation.folio(order, page -> new Collapse(mm, start, order, page, /* busy= */ false));
+        // An operation with a null page stands for a failed allocation.
         Plan failToAllocate = take(new Collapse(mm, start, order, null, /* busy= */ false));
         Plan install = sequence(take(new Collapse.Install(mm)), meets(PlanLimit.COLLAPSE_TO_PMD));
         return sequence(
@@ -303,7 +312,7 @@ final class AdvicePlans {
 
     /**
      * One KSM scan: write-protects the pages that have equal data, and merges them. ksmd notices a duplicate when it
-     * comes to the second of the equal pages, so that page is the one that it keeps.
+     * comes to the second of the equal pages, so it keeps the second page and merges the others into it.
      */
     static Plan merge(Span span) {
         MmId mm = span.mm();
@@ -322,14 +331,14 @@ final class AdvicePlans {
      * that page is tagged.
      */
     private static List<Pfn> equalPages(Machine m, Span span, Va va) {
-        Page own = m.mappedContent(span.mm(), va);
+        Page ownPage = m.mappedContent(span.mm(), va);
         List<Pfn> equal = new ArrayList<>();
         for (Va other : span.pages()) {
             Pfn page = m.mm(span.mm()).page(other);
             if (page != null
-                    && !own.tagged()
+                    && !ownPage.tagged()
                     && !m.page(page).tagged()
-                    && m.page(page).data() == own.data()) {
+                    && m.page(page).data() == ownPage.data()) {
                 equal.add(page);
             }
         }

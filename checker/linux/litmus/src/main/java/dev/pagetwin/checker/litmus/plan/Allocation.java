@@ -22,13 +22,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Chooses the page frames and swap slots that the operations of a {@link Plan} allocate. The specification allows any
- * free frame or slot. A plan takes just one, usually the lowest that fits, so that a test has few runs.
+ * free frame or slot. A plan tries just one of them, usually the lowest that fits, so that a test has few runs.
  *
  * <p>Each method gets a function that makes the operation for a candidate frame or slot. The lower half of the frames
  * is NUMA node 0, and the upper half is node 1.
  */
 public final class Allocation {
-    /** The rejections that concern only the candidate frame or slot, so that the search goes on with the next. */
+    /**
+     * The reasons for rejecting an operation that depend on the candidate frame or slot. After one of these, the search
+     * tries the next candidate.
+     */
     private static final Set<Rejection> UNSUITABLE =
             EnumSet.of(Rejection.PAGE_IN_USE, Rejection.NOT_TAGGABLE, Rejection.HOLDS_TAGS, Rejection.SLOT_IN_USE);
 
@@ -45,13 +48,15 @@ public final class Allocation {
     }
 
     static Plan folio(int order, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
-        return search(order, (folios, attempt) -> attempt, wanted, operation);
+        IntBinaryOperator upwards = (folios, attempt) -> attempt;
+        return search(order, upwards, wanted, operation);
     }
 
     /**
      * Takes the operation with the first aligned, free frame that is wanted and suitable.
      *
-     * @param numbering gives the index of the aligned block to try, from the number of blocks and of earlier attempts
+     * @param numbering decides the direction of the search. Memory is divided into aligned blocks of the folio's size.
+     *     Given the number of blocks and the number of earlier attempts, it returns the index of the block to try
      */
     private static Plan search(
             int order, IntBinaryOperator numbering, BiPredicate<Machine, Pfn> wanted, Function<Pfn, Op> operation) {
@@ -70,9 +75,9 @@ public final class Allocation {
     /**
      * Takes an operation that allocates a folio on node 0 for a read from swap.
      *
-     * <p>The search runs down from the highest frames. The lowest are those that the page has just left, and their
-     * stale tags would pass for restored ones. Each slot starts at another frame, so the order of the reads does not
-     * show in the state.
+     * <p>The search runs down from the highest frames. A swapped-out page has probably just left one of the lowest
+     * frames. If it came back there, the frame's stale tags could be mistaken for restored tags. The search starts at a
+     * different frame for each slot, so the final state does not depend on which slot is read first.
      */
     static Plan forSwapRead(SlotId slot, int order, Function<Pfn, Op> operation) {
         IntBinaryOperator downwards = (folios, attempt) -> {
@@ -85,30 +90,35 @@ public final class Allocation {
 
     /** Takes an operation that allocates one page. If that fails by injection, {@code afterFailure} follows. */
     static Plan page(Function<@Nullable Pfn, Op> operation, Plan afterFailure) {
-        return orFailing(folio(0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
+        // An operation with a null page stands for a failed allocation.
+        return orFailing(folio(/* order= */ 0, operation::apply), sequence(take(operation.apply(null)), afterFailure));
     }
 
     /**
-     * Whether a slot is among those that small folios prefer. As in Linux, they keep away from the slots of large
-     * folios.
+     * Whether a slot lies in the area that small folios prefer. As in Linux, small folios keep away from the slots of
+     * large folios.
      */
     static boolean isForSmallFolios(Machine m, SlotId slot) {
-        return slot.index() >= firstSlot(m, 0);
+        return slot.index() >= firstSlot(m, /* order= */ 0);
     }
 
-    /** Where the search for slots begins. If the machine has large folios, small ones begin in the upper half. */
+    /**
+     * Where the search for slots begins. If the machine has large folios, the search for a small folio begins in the
+     * upper half.
+     */
     private static int firstSlot(Machine m, int order) {
         int largestOrder = m.bounds().order();
         if (order != 0 || largestOrder <= 0) {
             return 0;
         }
         int half = m.bounds().slots() / 2;
-        return (half >> largestOrder) << largestOrder;
+        int largestFolio = 1 << largestOrder;
+        return half / largestFolio * largestFolio; // rounded down to whole folios
     }
 
     /** Takes an operation that allocates the slots of a folio. Not enabled if swap is full. */
     static Plan slots(int order, Function<SlotId, Op> operation) {
-        return slots(order, 0, operation);
+        return slots(order, /* place= */ 0, operation);
     }
 
     /**
@@ -120,12 +130,13 @@ public final class Allocation {
     static Plan slots(int order, int place, Function<SlotId, Op> operation) {
         return given(m -> {
             int slots = m.bounds().slots();
-            int first = firstSlot(m, order);
-            if (first > 0) {
-                first += place % (slots - first);
+            int firstToTry = firstSlot(m, order);
+            // Only the search for a small page starts above 0.
+            if (firstToTry > 0) {
+                firstToTry += place % (slots - firstToTry);
             }
             for (int tried = 0; tried + (1 << order) <= slots; tried += 1 << order) {
-                SlotId slot = SlotId.of((first + tried) % slots);
+                SlotId slot = SlotId.of((firstToTry + tried) % slots);
                 if (m.slot(slot).state() == SlotState.FREE && isSuitable(operation.apply(slot), m)) {
                     return take(operation.apply(slot));
                 }
@@ -139,7 +150,7 @@ public final class Allocation {
         return rejection == null || !UNSUITABLE.contains(rejection);
     }
 
-    /** Whether swap is the device of one slot, which a single page fills. */
+    /** Whether the swap device has only one slot, so that a single page fills it. */
     static boolean hasOneSlot(Machine m) {
         return m.bounds().slots() == 1;
     }

@@ -28,9 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Maps each call of a litmus test to its {@link Plan}: the operations of the specification that Linux takes for that
  * call.
  *
- * <p>A call gets only the operations of its own kernel path, on its own pages. So a load, for example, can never be
- * explained by a write fault. A call or an argument that the model does not support gets a plan that only names what is
- * lacking, and the test is skipped. {@link OpCalls} has the reverse mapping.
+ * <p>A call gets only the operations of its own kernel path, on its own pages. So the plan of a load, for example,
+ * never has a write fault. A call or an argument that the model does not support gets the plan {@code lacks(feature)},
+ * which only names the missing feature, and the test is skipped. {@link OpCalls} has the reverse mapping.
  *
  * <p>The plans are built from the combinators of {@link Plans}. A {@link Span} is the call's range of pages.
  * {@code span.advise(refuses, plan)} runs a plan on its mapped parts as madvise(2) does, and returns EINVAL at a VMA
@@ -94,20 +94,26 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
 
     /**
      * The plan of a call. The plan waits until the calling process exists and has been forked completely. If the model
-     * lacks the call or one of its arguments, the first move says so.
+     * does not support the call or one of its arguments, the plan reports that at once.
      */
     public Plan of(Call call) {
         MmId mm = MmId.of(call.mm());
         return when(m -> m.alive(mm) && !m.beingForked(mm), planOf(call), WAIT);
     }
 
-    /** What the model lacks of a call in every state, such as {@code mmap map=private}; null if nothing. */
+    /**
+     * Names the part of a call that the model never supports, such as {@code mmap map=private}. Returns null if the
+     * model supports the call.
+     */
     public static @Nullable String lacking(Call call) {
         Plan plan = new CallPlans(FolioSizes.SMALL, List.of()).planOf(call);
         return plan instanceof Plans.Lack lack ? lack.feature() : null;
     }
 
-    /** Checks that the model supports the call's arguments, and looks the call up in the three tables below. */
+    /**
+     * Checks that the model supports the call's arguments, and then finds its plan. The three methods below are tried
+     * in turn: each passes the calls that it does not know to the next.
+     */
     private Plan planOf(Call call) {
         for (Arg arg : call.type().args()) {
             if (call.has(arg) && !SUPPORTED_ARGS.contains(arg)) {
@@ -128,7 +134,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         return accessPlan(call, span, new AccessPlans(call, span, sizes));
     }
 
-    /** The first table: calls that read, write or pin memory. */
+    /** The plans of the calls that read, write or pin memory. */
     private Plan accessPlan(Call call, Span span, AccessPlans accesses) {
         return switch (call.type()) {
             case READ -> accesses.read(shownGranules);
@@ -150,11 +156,11 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
-    /** The second table: calls that change VMAs, processes or the file. */
+    /** The plans of the calls that change VMAs, processes or the file. */
     private Plan mappingPlan(Call call, Span span, AccessPlans accesses) {
         MmId mm = span.mm();
         return switch (call.type()) {
-            case MMAP -> sequence(VmaPlans.mmap(call, span), accesses.populateIfAsked(DONE));
+            case MMAP -> sequence(VmaPlans.mmap(call, span), accesses.populateIfAsked(/* refused= */ DONE));
             case MUNMAP -> VmaPlans.munmap(span);
             case MUNMAP_ALL -> VmaPlans.munmapAll(mm);
             case MPROTECT ->
@@ -168,7 +174,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case MLOCK ->
                 sequence(
                         span.untilHole(part -> take(new Mlock(mm, part.va(), part.len()))),
-                        accesses.populateIfAsked(returns("ENOMEM")));
+                        accesses.populateIfAsked(/* refused= */ returns("ENOMEM")));
             case MUNLOCK -> span.untilHole(part -> take(new Munlock(mm, part.va(), part.len())));
             case VMLCK -> given(m -> returns(m.mm(mm).vmas().count(Vma::locked)));
             case FORK -> VmaPlans.fork(mm, MmId.of(call.get(Arg.CHILD)));
@@ -186,7 +192,7 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
         };
     }
 
-    /** The third table: calls that populate, reclaim, migrate or merge pages. */
+    /** The plans of the calls that populate, reclaim, migrate or merge pages. */
     private Plan pagingPlan(Call call, Span span, AccessPlans accesses) {
         return switch (call.type()) {
             case POPULATE_READ -> accesses.populate(/* write= */ false);
@@ -205,7 +211,8 @@ public record CallPlans(FolioSizes sizes, List<Integer> shownGranules) {
             case KSM -> span.advise(NEVER_REFUSED, AdvicePlans::merge);
             case UNMERGEABLE -> span.advise(NEVER_REFUSED, part -> AdvicePlans.unmerge(part, sizes));
             case HUGEPAGE, NOHUGEPAGE -> span.advise(NEVER_REFUSED, AdvicePlans::adviseHugePages);
-            // Each call completes its own I/O, and thp only changes the sizes for later calls.
+            // These calls change nothing in the model. A sleep has no I/O to wait for, since each call completes its
+            // own I/O. And thp only changes the folio sizes for later calls.
             case OBSERVE, SLEEP, THP -> DONE;
             default -> lacks(call.type().text());
         };

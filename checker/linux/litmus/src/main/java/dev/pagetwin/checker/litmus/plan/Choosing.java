@@ -12,20 +12,23 @@ import java.util.function.Predicate;
  * which checks a real kernel against the model, allows every policy.
  */
 public interface Choosing {
-    /** Which pages a swap fault may read along with its own. Shmem has no readahead by address. */
+    /** Which other pages a swap fault may read along with the faulting page. Shmem has no readahead by address. */
     enum ReadaheadMode {
         NONE,
         BY_ADDRESS,
         BY_SLOT
     }
 
-    /** Whether the kernel has the operation. */
+    /** Whether the kernel's release can perform this operation of the specification. */
     boolean takes(Op op);
 
-    /** Whether every choice of policy is offered, such as to skip a folio. If not, a call does what it asks for. */
+    /**
+     * Whether plans offer every choice that the kernel's policy could make, such as skipping a folio in
+     * {@code MADV_PAGEOUT}. If false, a call does what the user asks for.
+     */
     boolean triesEveryPolicy();
 
-    /** Whether the kernel's policy is that of Linux 7.3 and not that of 6.12. */
+    /** True to follow the policy of Linux 7.3, and false to follow Linux 6.12. */
     boolean isRecent();
 
     /** Whether an allocation may fail now. */
@@ -62,8 +65,8 @@ public interface Choosing {
     }
 
     /**
-     * Whether the run has met this limit before. If so, a plan can skip a choice that only affects facts that are
-     * unknown anyway.
+     * Whether the run has met this limit, a known difference between the model and Linux, before. If so, some results
+     * are already reported as unknown, and a plan can skip a choice that only affects these results.
      */
     default boolean hasMet(PlanLimit limit) {
         return false;

@@ -90,7 +90,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             }
             Plan again = faultUntilPermitted(access, refused);
             Pte.Present pte = m.mm(mm).present(va);
-            // Where tag storage is allocated on demand, a PTE stays inaccessible until its page has got some.
+            // Where tag storage is allocated on demand, a PTE stays inaccessible until its page has got tag storage.
+            // pte.waits() is true until then.
             if (pte != null && pte.waits()) {
                 return new StoragePlans(mm, va, pte.page()).fault(again, refused.apply("SIGBUS"));
             }
@@ -118,8 +119,10 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         } else if (pte instanceof Pte.Zero) {
             return Allocation.page(page -> new ZeroPage.Cow(mm, va, page), outOfMemory);
         } else if (pte != null) {
+            // The PTE is present, so this is a write to a read-only page.
             return copyOnWrite(m);
         } else if (offset != null) {
+            // There is no PTE, and the VMA maps the shmem file.
             return shmem(offset, vma);
         }
         return write ? firstWrite() : firstRead();
@@ -155,6 +158,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
      */
     private Plan firstWrite() {
         Plan small = Allocation.page(page -> new Fault(mm, va, /* write= */ true, page), outOfMemory);
+        // largest() tries the plan for each enabled folio order, from the largest down.
         Plan large = sizes.largest(order -> {
             Va start = FolioSizes.alignDown(va, order);
             Plan allocate = Allocation.folio(order, page -> new Large.Fault(mm, start, order, page));
@@ -170,6 +174,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
 
     /** A write to a read-only page reuses it if possible. Otherwise a PMD mapping is split, and a page is copied. */
     private Plan copyOnWrite(Machine m) {
+        // The start of the PMD mapping that contains va, or null if va is not PMD-mapped.
         Va pmd = m.mm(mm).leafOf(va);
         if (pmd != null) {
             return first(take(new Pmd.Reuse(mm, pmd)), take(new Pmd.Split(mm, pmd, /* freeze= */ false)));
@@ -186,16 +191,18 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
      */
     private Plan shmem(Offset offset, Vma vma) {
         Op map = new Shmem.Fault(mm, va, write);
-        Plan around = forEach(
+        Plan mapNeighbours = forEach(
                 m -> faultAroundAddresses(m, offset, vma),
                 page -> attempt(new Shmem.Fault(mm, page, /* write= */ false)));
         Plan allocate = Allocation.page(page -> new Shmem.Add(offset, page), outOfMemory);
         Plan swapIn = new SwapInPlans(mm, va, write, sizes, outOfMemory).shmem();
+        // Three cases: the page is in the page cache, the offset is a hole, or the page is in swap.
         Plan fault = first(take(map), sequence(allocate, attempt(map)), sequence(swapIn, attempt(map)));
         if (write) {
             return fault;
         }
-        return given(before -> sequence(fault, prefer(around, DONE), given(m -> dirtyPtesOfDirtyFolios(before, m))));
+        // "before" is the state before the fault, and "after" the state once all pages are mapped.
+        return given(before -> sequence(fault, prefer(mapNeighbours, DONE), given(after -> dirtyPtesOfDirtyFolios(before, after))));
     }
 
     /** In Linux 7.3, {@code set_pte_range} makes a new PTE dirty at once if its folio is dirty anyway. */
@@ -226,7 +233,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         return forEach(m -> pages, page -> attempt(new DirtyPte(mm, page)));
     }
 
-    /** The addresses that fault-around covers: those in the same aligned window and the same VMA. */
+    /** The addresses that fault-around covers. They lie in the same aligned window and the same VMA as the fault. */
     private List<Va> faultAroundAddresses(Machine m, Offset offset, Vma vma) {
         List<Va> addresses = new ArrayList<>();
         for (Va page : m.mm(mm).vmas().keys()) {
@@ -234,6 +241,7 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
             int fileIndex = offset.index() + distance;
             boolean isInWindow = (page.index() >> FAULT_AROUND_ORDER) == (va.index() >> FAULT_AROUND_ORDER);
             boolean isInFile = fileIndex >= 0 && fileIndex < m.bounds().offsets();
+            // The model stores VMA attributes per page. vma.plus(n) is what the same VMA looks like n pages further on.
             if (isInWindow && isInFile && m.mm(mm).vmas().at(page).equals(vma.plus(distance))) {
                 addresses.add(page);
             }
@@ -248,8 +256,8 @@ record FaultPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMem
         // Linux 6.12 maps the copy with a dirty PTE. Linux 7.3 does so only since 7.3.9, so it may do either.
         Plan map = first(sequence(take(new Cow.Map(mm)), byRelease(dirtyPte, either(dirtyPte, DONE))), DONE);
         // The model copies a page of a large folio even for its only owner, which is a known difference from Linux 7.3.
-        Plan noteLimit = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
-        return first(take(new Unshare.Reuse(mm, va)), sequence(noteLimit, copy, map), DONE);
+        Plan noteDifferenceFromLinux = when(this::isSoleOwnerOfLargeFolio, byRelease(DONE, meets(PlanLimit.LARGE_FOLIO_UNSHARE)));
+        return first(take(new Unshare.Reuse(mm, va)), sequence(noteDifferenceFromLinux, copy, map), DONE);
     }
 
     private boolean isSoleOwnerOfLargeFolio(Machine m) {

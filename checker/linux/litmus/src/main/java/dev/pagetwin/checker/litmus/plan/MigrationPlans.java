@@ -27,7 +27,11 @@ import java.util.function.BiPredicate;
 
 /**
  * Builds the {@link Plan}s that migrate or split one folio. Each plan isolates the folio, replaces its PTEs with
- * migration entries, moves or splits it, restores the PTEs, and unlocks it. See {@link Plans} for the combinators.
+ * migration entries, moves or splits it, restores the PTEs, and unlocks it. A plan lists the operations of the
+ * specification that Linux takes, and {@code m} is the model's current state. Among the combinators of {@link Plans},
+ * {@code take} runs an operation, and {@code attempt} runs it only if it is possible. {@code first} runs the first plan
+ * that can run. {@code prefer} does the same, but marks a choice of policy. {@code given} builds a plan from the state
+ * at that point, and {@code meets} notes a known difference from Linux.
  */
 final class MigrationPlans {
     private MigrationPlans() {}
@@ -38,8 +42,8 @@ final class MigrationPlans {
     static Plan migrateOrSplit(Pfn folio, int node, Plan ifStays) {
         return given(m -> {
             Plan whole = migrate(folio, node, ifStays);
-            Plan inPieces =
-                    sequence(split(folio, 0), forEach(now -> m.pagesOf(folio), page -> migrate(page, node, DONE)));
+            // The pages are listed from m, the state before the split, in which they still form one folio.
+            Plan inPieces = sequence(split(folio, /* order= */ 0), forEach(afterSplit -> m.pagesOf(folio), page -> migrate(page, node, /* ifStays= */ DONE)));
             return Rmap.of(m, folio).isQueuedForSplit(m) ? prefer(inPieces, whole) : prefer(whole, inPieces);
         });
     }
@@ -55,14 +59,14 @@ final class MigrationPlans {
                 ifStays);
     }
 
-    /** Migrates a single page within its node, and retires its frame. */
+    /** Migrates a single page within its node, and takes its old physical page out of use. */
     static Plan softOffline(Pfn page) {
         Plan migration = sequence(
                 take(new Migrate.Isolate(page)),
                 move(page, (m, to) -> Allocation.nodeOf(m, to) == Allocation.nodeOf(m, page)),
                 first(take(new SoftOffline(page)), sequence(take(new Migrate.Finish(page)), returns("EBUSY"))));
         // The split frees a page of zeroes, which then needs no migration.
-        return sequence(first(split(page, 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
+        return sequence(first(split(page, /* order= */ 0), DONE), when(m -> !m.free(page), first(migration, returns("EBUSY"))));
     }
 
     /**
@@ -85,6 +89,7 @@ final class MigrationPlans {
             Plan copy = Allocation.folio(m.folio(folio).order(), wanted, to -> new Migrate.Copy(folio, to));
             return sequence(
                     unmap(rmap),
+                    // A copy to a null page stands for a failed allocation.
                     first(orFailing(copy, take(new Migrate.Copy(folio, null))), DONE),
                     attempt(new Migrate.Move(folio, /* busy= */ false)),
                     attempt(new Migrate.Undo(folio)),
@@ -93,8 +98,8 @@ final class MigrationPlans {
     }
 
     /**
-     * Splits a folio into folios of an order. Zero-filled pages are then replaced by the zero page. Not enabled if the
-     * folio is free, pinned, or no larger than that order.
+     * Splits a folio into folios of an order. Zero-filled pages are then replaced by the zero page. The plan cannot run
+     * if the folio is free, pinned, or no larger than that order.
      */
     static Plan split(Pfn page, int order) {
         return given(m -> {
@@ -110,7 +115,7 @@ final class MigrationPlans {
                     attempt(new Split(rmap.head(), /* busy= */ false, order, /* uneven= */ false)),
                     prefer(rmap.walk((mm, va) -> attempt(new ZeroPage.Remap(mm, va))), DONE),
                     remap(rmap),
-                    forEach(now -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
+                    forEach(afterSplit -> m.pagesOf(page), piece -> attempt(new Migrate.Finish(piece))));
         });
     }
 
@@ -130,7 +135,9 @@ final class MigrationPlans {
      */
     private static Plan unmap(Rmap rmap) {
         Plan unmapNext = rmap.atFirst((mm, va) -> first(take(new Pmd.Unmap(mm, va)), take(new Migrate.Unmap(mm, va))));
-        return sequence(repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, NEVER)), first(unmapNext, DONE));
+        Plan unmapAllUnlessPinned = repeat(when(m -> m.pinsOfFolio(rmap.head()) == 0, unmapNext, NEVER));
+        Plan singleAttempt = first(unmapNext, DONE);
+        return sequence(unmapAllUnlessPinned, singleAttempt);
     }
 
     /** Replaces all migration entries of the folio with mappings again. */

@@ -30,9 +30,9 @@ import java.util.Locale;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The reverse of {@link CallPlans}: finds the call for an operation of the specification that stands for a whole call,
- * such as {@code Munmap}. The plan of that call takes the operation with the same arguments. A test checks this for
- * each kind of operation.
+ * The reverse of {@link CallPlans}: maps an operation of the specification to a call of a litmus test. For example, the
+ * operation {@code Munmap} maps to the call {@code munmap}. Running that call on the model takes the same operation
+ * with the same arguments. A test checks this for each kind of operation.
  */
 public final class OpCalls {
     private OpCalls() {}

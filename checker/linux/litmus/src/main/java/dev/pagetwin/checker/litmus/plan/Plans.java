@@ -18,8 +18,10 @@ import java.util.function.Predicate;
  * sequence(take(new Munmap(mm, va, len)), repeat(take(new Zap(mm))))
  * }</pre>
  *
- * <p>An operation is <em>enabled</em> if its guard accepts the current state. A plan is enabled if it has at least one
- * next move.
+ * <p>An operation is <em>enabled</em> if its guard accepts the current state. A plan is a function from the machine's
+ * state {@code m} to its possible next <em>moves</em>, and is enabled if it has at least one. A {@link PlanMove} has
+ * remarks to report, an operation to take (or null), and the rest of the plan. The plan's second argument,
+ * {@link Choosing}, says which of Linux's alternatives to offer.
  */
 final class Plans {
     /** Does nothing. */
@@ -32,8 +34,8 @@ final class Plans {
     static final Plan NEVER = (m, choosing) -> List.of();
 
     /**
-     * The rejections that mean that another task holds a lock, for which the call waits. The folio lock is not listed:
-     * Linux often only tries it, so each plan decides that for itself.
+     * The reasons for rejecting an operation that mean "another task holds a lock". The call then waits. The folio lock
+     * is not listed: Linux often uses a trylock for it, so each plan decides for itself whether to wait.
      */
     private static final Set<Rejection> LOCKS =
             EnumSet.of(Rejection.MMAP_LOCKED, Rejection.PTE_LOCKED, Rejection.TAGS_LOCKED, Rejection.STORAGE_LOCKED);
@@ -49,7 +51,7 @@ final class Plans {
 
         @Override
         public List<PlanMove> next(Machine m, Choosing choosing) {
-            return List.of(new PlanMove(List.of(), null, this));
+            return List.of(new PlanMove(List.of(), /* op= */ null, this));
         }
     }
 
@@ -57,7 +59,7 @@ final class Plans {
     record Lack(String feature) implements Plan {
         @Override
         public List<PlanMove> next(Machine m, Choosing choosing) {
-            return List.of(new PlanMove(List.of(new Remark(Remark.Kind.LACKS, feature)), null, End.RETURN));
+            return List.of(new PlanMove(List.of(new Remark(Remark.Kind.LACKS, feature)), /* op= */ null, End.RETURN));
         }
     }
 
@@ -75,7 +77,8 @@ final class Plans {
             if (rejection != null) {
                 return LOCKS.contains(rejection) ? WAIT.next(m, choosing) : List.of();
             }
-            return choosing.takes(op) ? List.of(new PlanMove(List.of(), op, DONE)) : List.of();
+            boolean kernelHasOperation = choosing.takes(op);
+            return kernelHasOperation ? List.of(new PlanMove(List.of(), op, DONE)) : List.of();
         };
     }
 
@@ -94,6 +97,7 @@ final class Plans {
 
     /** Runs the parts one after the other. */
     static Plan sequence(Plan... parts) {
+        // No part has begun yet: the current plan is DONE, and part 0 comes next.
         return new Sequence(DONE, parts, 0);
     }
 
@@ -125,6 +129,7 @@ final class Plans {
 
     /** Repeats a plan as long as it is enabled. Each round must take an operation. */
     static Plan repeat(Plan round) {
+        // given() delays the recursive call until the round has run.
         return first(sequence(round, given(m -> repeat(round))), DONE);
     }
 
@@ -187,7 +192,7 @@ final class Plans {
 
     /** Reports a value as part of the call's outcome, and takes no operation. */
     static Plan show(Remark.Kind kind, Object value) {
-        return (m, choosing) -> List.of(new PlanMove(List.of(new Remark(kind, value.toString())), null, DONE));
+        return (m, choosing) -> List.of(new PlanMove(List.of(new Remark(kind, value.toString())), /* op= */ null, DONE));
     }
 
     /** Ends the whole call with a number, or with the name of an error. */
@@ -197,7 +202,7 @@ final class Plans {
 
     /** Records that the run has met a known difference between the model and Linux. The call goes on. */
     static Plan meets(PlanLimit limit) {
-        return (m, choosing) -> List.of(new PlanMove(List.of(Remark.meeting(limit)), null, DONE));
+        return (m, choosing) -> List.of(new PlanMove(List.of(Remark.meeting(limit)), /* op= */ null, DONE));
     }
 
     /** Ends the whole call, because the model cannot express what Linux does here. */

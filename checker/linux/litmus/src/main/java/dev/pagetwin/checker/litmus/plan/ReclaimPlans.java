@@ -67,7 +67,10 @@ public final class ReclaimPlans {
     /** The most pages that the executor itself has in the cgroup. */
     private static final int EXECUTOR_PAGES = 32;
 
-    /** The same as {@link #EXECUTOR_PAGES} if all smaller folio sizes are enabled, so that its faults fill more. */
+    /**
+     * Replaces {@link #EXECUTOR_PAGES} if all smaller folio sizes are enabled. The executor's faults then allocate
+     * large folios, so it has more pages.
+     */
     private static final int EXECUTOR_PAGES_IN_FOLIOS = 160;
 
     /** The time that reclaim needs to visit every page of a litmus test, and to finish its I/O. */
@@ -85,7 +88,7 @@ public final class ReclaimPlans {
 
     /**
      * A write to the cgroup's {@code memory.reclaim}. The plan makes three passes over all folios, since a folio may
-     * need one to stop being lazyfree, one to be written, and one to be freed.
+     * need three visits: the first ends its lazyfree state, the second writes it, and the third frees it.
      *
      * <p>A call is "short" if the executor's own pages may use up its amount or its time. Each mapped folio is then
      * "doubtful": reclaim may end before it comes to that folio.
@@ -102,6 +105,7 @@ public final class ReclaimPlans {
                     .filter(folio -> isShort && start.mappingsOfFolio(folio) > 0)
                     .toList();
             boolean tooManyDoubtful = doubtful.size() > MOST_DOUBTFUL_FOLIOS;
+            // With too many doubtful folios, reclaim them all, and note below that Linux may differ.
             Plan pass = passOverAllFolios(tooManyDoubtful ? List.of() : doubtful);
             Plan needsLruOrder = lacks("the order of the LRU lists, for a reclaim of only some pages");
             return sequence(
@@ -116,7 +120,7 @@ public final class ReclaimPlans {
         });
     }
 
-    /** Visits each folio that is not mlocked once. A doubtful folio may also be left out. */
+    /** Makes one visit to each folio that is not mlocked. A doubtful folio may also be left out. */
     private static Plan passOverAllFolios(List<Pfn> doubtful) {
         return forEach(m -> m.folios().keys(), folio -> {
             Plan visit = usuallyIf(m -> !Rmap.of(m, folio).isMlocked(m), reclaim(folio));
@@ -142,7 +146,7 @@ public final class ReclaimPlans {
             if (!Allocation.hasOneSlot(m) || m.anySlotInUse(SwapDeviceId.FIRST)) {
                 return DONE;
             }
-            // One alternative for each folio that could come first. A second visit finishes it, if one is needed.
+            // One alternative for each folio that could come first. A folio may need a second visit to be freed.
             return either(m.folios().keys().stream()
                     .filter(folio -> !Rmap.of(m, folio).isMlocked(m))
                     .map(folio -> sequence(reclaim(folio), first(reclaim(folio), DONE)))
@@ -185,6 +189,7 @@ public final class ReclaimPlans {
             if (m.file().holds(folio)) {
                 return swapOutShmem(folio, rmap);
             }
+            // The folio is anonymous, since it is not in the shmem file.
             Plan swapOut = swapOutWholeOrSplit(m, folio, rmap);
             return m.folio(folio).lazyFree() ? reclaimLazyFree(m, folio, rmap, swapOut) : swapOut;
         });
@@ -193,6 +198,7 @@ public final class ReclaimPlans {
     /** A large folio is split first if it is queued for a split, or if the swap device cannot take it whole. */
     private static Plan swapOutWholeOrSplit(Machine m, Pfn folio, Rmap rmap) {
         Plan whole = swapOut(folio, m.folio(folio).order(), rmap);
+        // A folio that is in the swap cache has its slots already, and so needs no split.
         if (!m.folio(folio).large() || m.folio(folio).cached()) {
             return whole;
         }
@@ -200,6 +206,7 @@ public final class ReclaimPlans {
         Plan reclaimEachPage = forEach(afterSplit -> m.pagesOf(folio), page -> first(reclaim(page), DONE));
         Plan inPieces = sequence(MigrationPlans.split(folio, /* order= */ 0), reclaimEachPage);
         Plan wholeUnlessQueued = rmap.isQueuedForSplit(m) ? prefer(inPieces, whole) : whole;
+        // A plan in its raw form, because only "choosing" knows the kind of swap device.
         return (now, choosing) -> {
             Plan chosen = choosing.swapsLargeFolios() ? wholeUnlessQueued : inPieces;
             return chosen.next(now, choosing);
@@ -213,7 +220,7 @@ public final class ReclaimPlans {
         // A PMD mapping that cannot be discarded as a whole is split, and its PTEs are tried.
         Plan splitPmds = stays ? prefer(MigrationPlans.splitPmds(rmap), DONE) : DONE;
         Plan discard = sequence(splitPmds, discard(rmap), prefer(DONE, swapOut));
-        // Linux 7.3 leaves a clean folio lazyfree if only a reference keeps it.
+        // If the folio is clean but pinned, Linux 7.3 does nothing, and the folio stays lazyfree.
         return stays && !isDirty ? byRelease(discard, DONE) : discard;
     }
 
@@ -232,11 +239,12 @@ public final class ReclaimPlans {
 
     /**
      * The address of the first dirty PTE in the batch that begins at {@code va}, or {@code va} if all are clean. Linux
-     * 7.3 clears consecutive PTEs of a folio in one VMA together, so one dirty PTE keeps them all.
+     * 7.3 clears consecutive PTEs of a folio in one VMA together, so if one PTE is dirty, the whole batch stays mapped.
      */
     private static Va firstDirtyInBatch(Machine m, MmId mm, Va va) {
         Pte.Present first = m.mm(mm).present(va);
         Span vma = Span.ofVma(m, mm, va);
+        // If there is no PTE at va, there is no batch, and the loop does not run.
         for (int i = 0; first != null && va.plus(i).isIn(vma.va(), vma.len()); i++) {
             Pte.Present pte = m.mm(mm).present(va.plus(i));
             if (pte == null || !continuesBatch(m, first, pte, i)) {
@@ -281,8 +289,8 @@ public final class ReclaimPlans {
     /** Unmaps a shmem page. The page is then dropped, moved to the swap cache and written, or put back. */
     private static Plan swapOutShmem(Pfn folio, Rmap rmap) {
         Plan toSwapCache = orFailing(
-                Allocation.slots(0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
-                Allocation.slots(0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
+                Allocation.slots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.OK)),
+                Allocation.slots(/* order= */ 0, slot -> new Pageout.Writepage(folio, slot, Op.Alloc.FAILS)));
         return sequence(
                 take(new Pageout.Isolate(folio)),
                 rmap.walk((mm, va) -> attempt(new Pageout.Unmap(mm, va))),
@@ -311,6 +319,7 @@ public final class ReclaimPlans {
     private static Plan failToSaveTags(Machine m, Pfn folio) {
         long tagged =
                 m.pagesOf(folio).stream().filter(page -> m.page(page).tagged()).count();
+        // One alternative for each n, in which the nth allocation and all later allocations fail.
         return either(IntStream.rangeClosed(1, (int) Math.max(1, tagged))
                 .mapToObj(nth -> take(new Reclaim.Writeback(folio, Op.Alloc.failsFrom(nth))))
                 .toArray(Plan[]::new));
@@ -349,7 +358,7 @@ public final class ReclaimPlans {
     /** Reads a slot into the swap cache, if it is not there. A failed allocation ends swapoff with ENOMEM. */
     private static Plan readForSwapoff(SlotId slot) {
         Plan read = orFailing(
-                Allocation.forSwapRead(slot, 0, page -> new Readahead(slot, page)),
+                Allocation.forSwapRead(slot, /* order= */ 0, page -> new Readahead(slot, page)),
                 sequence(take(new Swapoff.Interrupt()), returns("ENOMEM")));
         return when(m -> m.cachedAt(slot) == null, read, NEVER);
     }

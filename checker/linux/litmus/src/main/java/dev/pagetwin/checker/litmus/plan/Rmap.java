@@ -19,11 +19,11 @@ import java.util.function.BiPredicate;
 
 /**
  * The reverse mapping of one folio: finds the PTEs and migration entries of its pages, as {@code rmap_walk} does, and
- * builds {@link Plan}s that visit them. The record holds only a range of frames, so it still covers the same pages
+ * builds {@link Plan}s that visit them. The record holds only a range of PFNs, so it still covers the same pages
  * after the folio has been split.
  *
- * @param head the folio's first frame
- * @param pages the number of its frames
+ * @param head the folio's first PFN
+ * @param pages the number of its pages
  */
 record Rmap(Pfn head, int pages) {
     /** A virtual page of a process. */
@@ -67,7 +67,7 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Runs one of two plans, depending on whether the kernel takes the folio for shared. Linux 6.12 only estimates that
+     * Runs one of two plans, depending on whether the kernel considers the folio shared. Linux 6.12 only estimates that
      * from the first page.
      */
     Plan ifSeemsShared(Plan shared, Plan exclusive) {
@@ -83,9 +83,9 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split. That also holds for a
-     * PTE-mapped folio on node 1. Only migration brings a folio there, migration sets the mark as it unmaps PTE by PTE,
-     * and the copy inherits the mark.
+     * Whether Linux has marked the folio as partly mapped, which queues it for a deferred split. A PTE-mapped folio on
+     * node 1 has that mark too, even if it is fully mapped. The reason is that only migration brings a folio to node 1.
+     * Migration unmaps the folio PTE by PTE, which sets the mark, and the new folio inherits it.
      */
     boolean isQueuedForSplit(Machine m) {
         boolean wasUnmappedByPtes = Allocation.nodeOf(m, head) != 0
@@ -103,7 +103,7 @@ record Rmap(Pfn head, int pages) {
         return vma != null && vma.locked();
     }
 
-    /** Whether reclaim gives up at this address on discarding the folio. */
+    /** Whether reclaim, while it discards a lazyfree folio, gives up when it reaches this address. */
     boolean stopsDiscard(Machine m, Address address) {
         Pte.Present pte = m.mm(address.mm()).present(address.va());
         return pte == null
@@ -133,7 +133,7 @@ record Rmap(Pfn head, int pages) {
 
     /**
      * As {@link #walk}, but stops after the first address for which {@code ends} holds. The order of the walk then
-     * matters, so each one that {@link WalkOrder} allows is offered.
+     * matters, so the plan explores every order that {@link WalkOrder} allows.
      */
     Plan walkUntil(BiPredicate<Machine, Address> ends, BiFunction<MmId, Va, Plan> plan) {
         return given(m -> {
@@ -142,10 +142,13 @@ record Rmap(Pfn head, int pages) {
                 return visit(addresses, plan);
             }
             WalkOrder order = WalkOrder.of(m, addresses, address -> ends.test(m, address));
-            List<Plan> walks = order.walks(pages > 1).stream()
+            boolean isLarge = pages > 1;
+            List<Plan> walks = order.walks(isLarge).stream()
                     .map(walk -> visit(walk, plan))
                     .toList();
-            return hiddenChoice(List.of(order.vmas(), pages > 1), walks);
+            // Linux picks the order by state that the model lacks. The key makes folios in the same VMAs share one
+            // pick.
+            return hiddenChoice(List.of(order.vmas(), isLarge), walks);
         });
     }
 
@@ -158,8 +161,8 @@ record Rmap(Pfn head, int pages) {
     }
 
     /**
-     * Runs a plan at the first address where it is enabled. A loop over this also finds the mappings that fork or
-     * mremap adds meanwhile.
+     * Runs a plan at the first address where it can run. The addresses are looked up anew each time, so repeating this
+     * plan also finds the mappings that fork or mremap adds meanwhile.
      */
     Plan atFirst(BiFunction<MmId, Va, Plan> plan) {
         return given(m -> first(addresses(m).stream()

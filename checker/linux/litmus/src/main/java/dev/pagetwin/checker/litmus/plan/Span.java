@@ -54,6 +54,7 @@ record Span(MmId mm, Va va, int len) {
     }
 
     List<Va> pages() {
+        // Va.first(n) lists the addresses 0 to n - 1.
         return Va.first(va.index() + len).subList(va.index(), va.index() + len);
     }
 
@@ -86,7 +87,7 @@ record Span(MmId mm, Va va, int len) {
         return true;
     }
 
-    /** The first frame of the folio behind each present PTE, with repetitions. */
+    /** For each present PTE, the first PFN of its folio. A large folio appears once per PTE. */
     private List<Pfn> folios(Machine m) {
         List<Pfn> folios = new ArrayList<>();
         for (Va page : pages()) {
@@ -121,6 +122,7 @@ record Span(MmId mm, Va va, int len) {
         return given(m -> {
             IdMap<Va, Vma> vmas = m.mm(mm).vmas();
             Vma vma = vmas.get(va);
+            // Count the pages in the first VMA. vma.plus(n) is what that VMA's attributes are n pages further on.
             int size = 1;
             while (vma != null && size < len && Objects.equals(vma.plus(size), vmas.get(va.plus(size)))) {
                 size++;
@@ -132,8 +134,8 @@ record Span(MmId mm, Va va, int len) {
     }
 
     /**
-     * Cuts off the first part of the range, which is either a hole or a run of accepted VMAs, runs {@code atHole} or
-     * {@code plan} on it, and goes on with the rest. A refusing VMA ends the call with EINVAL.
+     * Goes through the range part by part. A part is either a hole or a run of VMAs that do not refuse the call.
+     * {@code atHole} runs for a hole, and {@code plan} for the other parts. A refusing VMA ends the call with EINVAL.
      */
     private Plan eachPart(Predicate<Vma> refuses, Function<Span, Plan> plan, Plan atHole) {
         return given(m -> {
@@ -146,6 +148,7 @@ record Span(MmId mm, Va va, int len) {
                     page -> startsWithHole ? !vmas.has(page) : vmas.has(page) && !refuses.test(vmas.at(page));
             int size = (int) pages().stream().takeWhile(isInFirstPart).count();
             if (size == 0) {
+                // The very first page is in a VMA that refuses the call.
                 return returns("EINVAL");
             }
             return sequence(

@@ -86,21 +86,23 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     }
 
     /**
-     * Reads the page unless the lookup has found it, and then runs {@code end}. If the allocation fails, or another
-     * task has handled the fault first, {@code end} is left out.
+     * Reads the page unless the lookup has found it, and then runs {@code finish}. If the allocation fails, or another
+     * task has handled the fault first, {@code finish} is left out.
      */
-    private Plan readAndThen(Function<SlotId, Plan> read, Plan end) {
-        // A read into a null frame stands for a failed allocation.
+    private Plan readAndThen(Function<SlotId, Plan> read, Plan finish) {
+        // A read into a null page stands for a failed allocation.
         Plan failure = sequence(take(new SwapIn.Read(mm, null, /* bypass= */ false)), outOfMemory);
         return given(m -> {
+            // The state of this process's fault in progress.
             SwappingIn fault = m.call(mm, SwappingIn.class);
-            if (fault.page() != null) {
-                return end;
+            boolean foundInSwapCache = fault.page() != null;
+            if (foundInSwapCache) {
+                return finish;
             }
             if (m.claimed(fault.slot())) {
                 return WAIT; // another task is reading this slot
             }
-            Plan readThenEnd = sequence(read.apply(fault.slot()), end);
+            Plan readThenEnd = sequence(read.apply(fault.slot()), finish);
             return first(take(new SwapIn.Retry(mm)), orFailing(readThenEnd, failure));
         });
     }
@@ -108,7 +110,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     /** Reads one page. A read through the swap cache is followed by readahead. */
     private Plan readPage(SlotId slot, boolean bypass) {
         return sequence(
-                Allocation.forSwapRead(slot, 0, page -> new SwapIn.Read(mm, page, bypass)),
+                Allocation.forSwapRead(slot, /* order= */ 0, page -> new SwapIn.Read(mm, page, bypass)),
                 bypass ? DONE : new ReadaheadPlans(mm, va).afterRead());
     }
 
@@ -125,7 +127,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      *
      * <p>Pages that were swapped out singly come back as a large folio if they happen to have consecutive, aligned
      * slots. Linux may have given them other slots than the model, so the model cannot tell. It then offers both reads,
-     * or records a limit if that would give too many outcomes.
+     * unless that would give too many outcomes. In that case it notes that it may differ from Linux.
      */
     private Plan readLargeOrSmall(Machine m, SlotId slot) {
         Plan small = prefer(readPage(slot, /* bypass= */ true), readPage(slot, /* bypass= */ false));
@@ -139,8 +141,9 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 .ptes()
                 .count(pte -> pte instanceof Pte.Swap entry && Allocation.isForSmallFolios(m, entry.slot()));
         boolean hasOneLargeSize = order == sizes.order();
-        boolean hasFewChoices = hasOneLargeSize && smallPagesInSwap <= (MOST_DOUBTFUL_RANGES << order);
-        boolean isAligned = slot.index() % (1 << order) == va.index() % (1 << order);
+        int folioPages = 1 << order;
+        boolean hasFewChoices = hasOneLargeSize && smallPagesInSwap <= MOST_DOUBTFUL_RANGES * folioPages;
+        boolean isAligned = slot.index() % folioPages == va.index() % folioPages;
         if (hasFewChoices && hasConsecutiveEntries(m, order) && isAligned) {
             return either(large, small);
         }
@@ -148,8 +151,8 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
     }
 
     /**
-     * Whether small pages in swap fill the range of this order around the fault, and a large folio could be read into
-     * it.
+     * Whether a large folio could be read here, although the pages were swapped out singly. That needs the whole
+     * aligned range of this order around the fault to be small pages in swap, within one VMA.
      */
     private boolean isRangeOfSmallPages(Machine m, int order) {
         Va start = FolioSizes.alignDown(va, order);
@@ -210,11 +213,11 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         boolean wasCached = afterLookup.call(mm, SwappingIn.class).page() != null;
         Plan setPteFirst =
                 when(m -> wasCached && largeMapWouldFail(m), prefer(mapPage, mapFolio), prefer(mapFolio, mapPage));
-        Plan noteTakeoverLimit =
+        Plan noteDifferenceFromLinux =
                 when(this::isSoleMapperButNotExclusive, byRelease(meets(PlanLimit.SWAP_IN_TAKEOVER), DONE));
         if (!write) {
             return sequence(
-                    prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteTakeoverLimit);
+                    prefer(setPteFirst, freeSlotFirst), given(m -> freeSlot(afterLookup, m)), noteDifferenceFromLinux);
         }
         // A write fault also makes the PTEs that it has installed dirty.
         return given(before -> sequence(
@@ -222,12 +225,13 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
                 given(m -> FaultPlans.dirty(mm, FaultPlans.newCleanPtes(mm, before, m))),
                 given(m -> freeSlot(before, m)),
                 wasCached ? copyIfQueuedForMlock() : DONE,
-                noteTakeoverLimit));
+                noteDifferenceFromLinux));
     }
 
     /**
-     * Linux 7.3 maps a page that is not exclusive read-only, and then handles the write. If the folio has been mapped
-     * before, the first step queues it to be mlocked. That reference makes the second step copy it.
+     * Linux 7.3 handles a write to a non-exclusive page in two steps: it maps the page read-only, and then takes a COW
+     * fault. In a locked VMA, the first step may queue the folio to be mlocked, if it has been mapped before. The queue
+     * holds a reference to the folio, which forces the COW fault to copy the page.
      */
     private Plan copyIfQueuedForMlock() {
         return given(m -> {
@@ -244,7 +248,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
         });
     }
 
-    /** Whether mapping the whole large folio is possible as a step, but would not succeed. */
+    /** Whether the operation that maps the whole large folio is allowed now, but would end without mapping it. */
     private boolean largeMapWouldFail(Machine m) {
         Op map = new LargeSwapIn.Map(mm);
         return map.guard(m) == null && !map.step(m).result().equals(Result.OK);
@@ -252,7 +256,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
 
     /**
      * Whether the fault has freed the slot of a page that only this process maps, and no COW is going to make that page
-     * exclusive. Linux 6.12 may then take the page over in the fault itself, which the model does not.
+     * exclusive. Linux 6.12 may then make the page exclusive during the fault itself. The model does not do that.
      */
     private boolean isSoleMapperButNotExclusive(Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
@@ -273,6 +277,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
      */
     private Plan freeSlot(Machine before, Machine m) {
         Pte.Present pte = m.mm(mm).present(va);
+        // guard() returns the reason why an operation cannot run, or null if it can.
         if (pte == null || new FreeSwap(pte.page()).guard(m) != null) {
             return DONE;
         }
@@ -283,7 +288,7 @@ record SwapInPlans(MmId mm, Va va, boolean write, FolioSizes sizes, Plan outOfMe
             return prefer(free, DONE);
         }
         // Linux also frees the slot of an mlocked folio. But a folio that was read from swap into another locked VMA
-        // may lack that flag, so both are offered.
+        // may lack PG_mlocked, so the slot may be freed or kept.
         Plan unlocked = freeSlotOfUnlocked(before, m, rmap, free);
         return rmap.isMlocked(m) ? either(free, unlocked) : unlocked;
     }

@@ -118,6 +118,7 @@ final class VmaPlans {
             return sequence(
                     take(new Mprotect(mm, part.va(), part.len(), prot, mte)),
                     pteLoop(new Batch.Protect(mm), single, Plans::repeat),
+                    // Linux 7.3 may now fold these PTEs and their neighbours into a contpte block, unlike the model.
                     when(
                             m -> addsMte && continuesFolio(m, part),
                             byRelease(DONE, meets(PlanLimit.FOLD_AFTER_TAGGING))));
@@ -141,7 +142,8 @@ final class VmaPlans {
     }
 
     /**
-     * The PTE loop of mprotect or mremap. Linux 7.3 takes the PTEs of a large folio in batches, and 6.12 singly.
+     * The PTE loop of mprotect or mremap. Linux 7.3 handles the PTEs of a large folio in batches. Linux 6.12 handles
+     * them one by one.
      *
      * @param loop turns the plan for one round into the whole loop
      */
@@ -162,6 +164,7 @@ final class VmaPlans {
         Va to = call.get(Arg.TO) == call.va() ? null : Va.of(call.get(Arg.TO));
         Op begin = new Mremap(mm, span.va(), span.len(), call.destination().len(), to);
         return given(m -> {
+            // The reason why the model refuses the mremap, or null.
             Rejection rejection = begin.guard(m);
             if (rejection != null) {
                 return switch (rejection) {
@@ -184,20 +187,21 @@ final class VmaPlans {
         // After the failure, the same steps move the PTEs back.
         Plan failAndRollBack =
                 sequence(take(new Mremap.MovePte(mm, Op.Alloc.FAILS)), pteLoop(batch, single, Plans::repeat));
-        Plan failed = sequence(failAndRollBack, mremap(call, span));
-        Plan moved =
+        Plan afterFailure = sequence(failAndRollBack, mremap(call, span));
+        Plan afterSuccess =
                 call.has(Arg.DONTUNMAP) ? keepSourceMapped(span, m.mm(mm).vmas().at(span.va())) : DONE;
-        Plan moveAll = pteLoop(batch, single, moveNext -> moveOrFail(moveNext, moved, failed));
+        Plan moveAll = pteLoop(batch, single, moveNext -> moveOrFail(moveNext, afterSuccess, afterFailure));
         return sequence(take(begin), zap(mm), repeat(take(new Mremap.Clear(mm))), moveAll);
     }
 
     /**
-     * Moves PTEs until none is left, and then runs {@code moved}. Before each PTE or batch, an injected failure may
-     * lead to {@code failed} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new page table.
+     * Moves PTEs until none is left, and then runs {@code afterSuccess}. Before each PTE or batch, an injected failure
+     * may lead to {@code afterFailure} instead: in Linux, {@code move_page_tables} can fail wherever it needs a new
+     * page table.
      */
-    private static Plan moveOrFail(Plan moveNext, Plan moved, Plan failed) {
-        Plan moveOneAndGoOn = sequence(moveNext, given(m -> moveOrFail(moveNext, moved, failed)));
-        return first(orFailing(moveOneAndGoOn, failed), moved);
+    private static Plan moveOrFail(Plan moveNext, Plan afterSuccess, Plan afterFailure) {
+        Plan moveOneAndGoOn = sequence(moveNext, given(m -> moveOrFail(moveNext, afterSuccess, afterFailure)));
+        return first(orFailing(moveOneAndGoOn, afterFailure), afterSuccess);
     }
 
     /**
@@ -207,21 +211,22 @@ final class VmaPlans {
     private static Plan mremapInTwoMoves(Machine m, Call call) {
         int folioPages = 1 << m.bounds().order();
         int pagesAbove = m.bounds().vas() - call.range().end();
-        int temporary = call.va() + pagesAbove / folioPages * folioPages;
+        int distance = pagesAbove / folioPages * folioPages; // rounded down to whole folios
+        int temporary = call.va() + distance;
         Call away = call.with(Arg.TO, temporary).with(Arg.SHRINK, 0);
         Call back = call.with(Arg.VA, temporary);
-        Span parked = Span.of(back);
+        Span temporarySpan = Span.of(back);
         boolean isFree = temporary >= call.destination().end()
-                && parked.pages().stream().noneMatch(m.mm(parked.mm()).vmas()::has);
+                && temporarySpan.pages().stream().noneMatch(m.mm(temporarySpan.mm()).vmas()::has);
         if (!isFree || call.has(Arg.GROW) || call.has(Arg.DONTUNMAP)) {
             return lacks("this mremap to an overlapping range");
         }
-        return sequence(mremap(away, Span.of(call)), mremap(back, parked));
+        return sequence(mremap(away, Span.of(call)), mremap(back, temporarySpan));
     }
 
     /**
-     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model maps it anew, which works only for a plain
-     * VMA.
+     * {@code MREMAP_DONTUNMAP}: the source stays mapped and empty. The model maps it anew, which works only for a
+     * private anonymous VMA that is not locked and has no fork advice.
      */
     private static Plan keepSourceMapped(Span span, Vma vma) {
         boolean isPlain = vma.equals(new Vma(vma.prot(), vma.mte()));
@@ -245,14 +250,18 @@ final class VmaPlans {
 
     /**
      * Copies the next PTE of a fork, or skips it. Linux copies no PTEs of a VMA without an {@code anon_vma}. A VMA that
-     * maps only the zero page has none, unless it had a real page earlier, which the model does not remember.
+     * maps only the zero page normally has no {@code anon_vma}. It does have one if it had a real page earlier, but the
+     * model does not remember that. So both cases may have to be explored.
      */
     private static Plan copyOrSkipNextPte(Plan copyNext, MmId mm) {
         Plan skip = take(new ZeroPage.Skip(mm));
+        // A plan in its raw form. "choosing" knows the run's history, which the machine's state does not record.
         return (m, choosing) -> {
-            if (new ZeroPage.Skip(mm).guard(m) != null) {
+            boolean cannotSkip = new ZeroPage.Skip(mm).guard(m) != null;
+            if (cannotSkip) {
                 return copyNext.next(m, choosing);
             }
+            // The fork in progress. fork.next() is the address of the next PTE to copy.
             Forking fork = m.call(mm, Forking.class);
             IdMap<Va, Pte> ptes = m.mm(mm).ptes();
             List<Va> populated = Span.ofVma(m, mm, fork.next()).pages().stream()
@@ -263,7 +272,7 @@ final class VmaPlans {
             if (!mapsOnlyZeroPage) {
                 plan = copyNext;
             } else if (!populated.get(0).equals(fork.next())) {
-                // The VMA's first PTE has decided for the whole VMA.
+                // This is not the VMA's first PTE. Copy it only if the first PTE was copied.
                 plan = m.mm(fork.child()).ptes().has(populated.get(0)) ? copyNext : skip;
             } else {
                 plan = choosing.hasAllocatedPages() ? either(skip, copyNext) : skip;
