@@ -49,7 +49,7 @@ final class BuildProgress {
     /** Reports a step without a time estimate. Throws as {@link #checkStop} does. */
     void phase(String message) {
         checkStop();
-        progress.at(notice + message, /* done= */ 0, /* total= */ 0);
+        progress.at(notice + message, /* steps= */ 0, /* max= */ 0);
     }
 
     /**
