@@ -46,10 +46,12 @@ public record Geometry(
         if (offsets != 0) {
             check("offsets", offsets);
         }
+        // Above 30, the number of pages in a folio would overflow an int.
         if (order < 0 || order > 30 || 1 << order > frames) {
             throw new IllegalArgumentException("order=" + order + " is below 0, or larger than all frames");
         }
         check("devices", devices);
+        // Each device must get the same number of slots, and that must be a multiple of the largest folio's size.
         if (devices > 1 && (devices > MAX_DEVICES || slots % (devices << order) != 0)) {
             throw new IllegalArgumentException("devices=" + devices + " are too many, or do not divide slots=" + slots
                     + " evenly, each with room for whole folios of order=" + order);
@@ -63,22 +65,24 @@ public record Geometry(
     /** A geometry with dedicated tag storage for every frame. */
     public Geometry(
             int mms, int vas, int frames, int slots, int granules, int offsets, int order, int devices, int cont) {
-        this(mms, vas, frames, slots, granules, offsets, order, devices, cont, List.of());
+        this(mms, vas, frames, slots, granules, offsets, order, devices, cont, /* regions= */ List.of());
     }
 
     /** A geometry with one swap device, without contpte. */
     public Geometry(int mms, int vas, int frames, int slots, int granules, int offsets, int order) {
-        this(mms, vas, frames, slots, granules, offsets, order, 1, 1);
+        this(mms, vas, frames, slots, granules, offsets, order, /* devices= */ 1, /* cont= */ 1);
     }
 
     /** A geometry without shmem or large folios. */
     public Geometry(int mms, int vas, int frames, int slots, int granules) {
-        this(mms, vas, frames, slots, granules, 0, 0);
+        this(mms, vas, frames, slots, granules, /* offsets= */ 0, /* order= */ 0);
     }
 
     /** Whether the 2^order indices from {@code first} are naturally aligned and below {@code count}. */
     public static boolean aligned(int first, int order, int count) {
-        return (first & ((1 << order) - 1)) == 0 && first + (1 << order) <= count;
+        int size = 1 << order;
+        boolean isMultipleOfSize = (first & (size - 1)) == 0;
+        return isMultipleOfSize && first + size <= count;
     }
 
     private static void check(String name, int count) {

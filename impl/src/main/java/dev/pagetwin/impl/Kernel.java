@@ -22,7 +22,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>An index outside the {@link Geometry} throws {@link IndexOutOfBoundsException}; a range past the end of an address
  * space is rejected. Any page of a folio identifies the folio. Addresses and lengths are in pages; data values and tags
- * are 0 to 15. Boots with an empty address space 0 and swap enabled. Not thread-safe.
+ * are 0 to 15. The kernel boots with one empty address space, number 0, and with swap enabled. Not thread-safe.
  */
 public final class Kernel extends KernelPaths {
     /** A PFN or slot argument that makes the allocation fail. */
@@ -62,7 +62,7 @@ public final class Kernel extends KernelPaths {
     public void leaveStaleTags(int tag) {
         byte[] packed = new byte[core.geometry.tagBytes()];
         for (int granule = 0; granule < core.geometry.granules(); granule++) {
-            NibbleTags.set(packed, 0, granule, tag);
+            NibbleTags.set(packed, /* base= */ 0, granule, tag);
         }
         for (int pfn = 0; pfn < core.geometry.frames(); pfn++) {
             core.frames.writeTags(Ids.pfn(pfn), packed);
@@ -96,8 +96,8 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * The classes of the architecture's code: its hooks, and those of contpte and dynamic tag storage if the machine
-     * has them.
+     * The classes of the architecture's code: the class of its hooks, and the classes for contpte and for dynamic tag
+     * storage if the machine has these features.
      */
     public List<Class<?>> archClasses() {
         List<Class<?>> classes = new ArrayList<>();
@@ -121,7 +121,7 @@ public final class Kernel extends KernelPaths {
         core.designState = state;
     }
 
-    /** The services of the arch hooks. */
+    /** The kernel services that the arch hooks call, such as reading and writing tags. */
     public TagAccess tagAccess() {
         return core.tagAccess;
     }
@@ -134,13 +134,20 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Checks the representation invariant: {@code _refcount} matches the references, {@code _mapcount} the page tables,
-     * swap counts the swap entries, and {@code SWAP_HAS_CACHE} the swap cache, swap cache bypass and swap slot cache.
-     * Also checks cache and migration back pointers, that free frames and slots are cleared, that PTEs are well formed,
-     * that migration entries refer to locked pages, and that calls in progress have valid arguments.
+     * Checks that the kernel's data structures agree with each other (the representation invariant):
      *
-     * <p>Non-redundant state cannot be checked: data, tags, saved tags, tag flags, dirty bits, and whether a PTE maps
-     * the right page.
+     * <ul>
+     *   <li>{@code _refcount} matches the references, and {@code _mapcount} matches the page tables.
+     *   <li>Swap counts match the swap entries.
+     *   <li>{@code SWAP_HAS_CACHE} matches the swap cache, the swap cache bypass and the swap slot cache.
+     *   <li>The back pointers of caches and migrations are right.
+     *   <li>Free frames and slots are cleared.
+     *   <li>PTEs are well formed, and migration entries refer to locked pages.
+     *   <li>Calls in progress have valid arguments.
+     * </ul>
+     *
+     * <p>State that is stored only once has nothing to be compared with, and is not checked: data, tags, saved tags,
+     * tag flags, dirty bits, and whether a PTE maps the right page.
      *
      * @throws RepError at the first inconsistency
      */
@@ -158,7 +165,7 @@ public final class Kernel extends KernelPaths {
 
     /**
      * Whether {@link #snapshot} is supported: the arch hooks can save their state, and there are at most 2^26 tag bytes
-     * and 2^26 PTEs. Snapshots are dense, so larger ones would be too slow.
+     * and 2^26 PTEs. A snapshot stores every value, so a larger snapshot would be too slow.
      */
     public boolean canSnapshot() {
         Geometry geometry = core.geometry;
@@ -168,7 +175,7 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Captures the exact state, including that of the arch hooks.
+     * Captures the exact state, including the state of the arch hooks.
      *
      * @throws UnsupportedOperationException unless {@link #canSnapshot}
      */
@@ -189,17 +196,19 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Whether {@link #snapshot} would equal this one.
+     * Whether {@link #snapshot} would equal the given snapshot.
      *
      * @throws UnsupportedOperationException if the kernel is too large for a snapshot, or the design cannot save its
      *     state
      */
     public boolean isAt(Snapshot snapshot) {
+        // snapshot(earlier) returns the very same object if the state equals it.
         return snapshot(snapshot) == snapshot;
     }
 
     /** Writes the whole state to {@link #writer}. */
     private void save() {
+        // A design that cannot save its state throws its own exception below.
         if (core.designState.canSave() && !canSnapshot()) {
             throw new UnsupportedOperationException("the kernel is too large for a snapshot");
         }
@@ -214,7 +223,9 @@ public final class Kernel extends KernelPaths {
         writer.put(design);
     }
 
-    /** Restores a snapshot of this kernel, or of one with the same geometry, arch hooks and kind of listener. */
+    /**
+     * Restores a snapshot of this kernel, or of another kernel with the same geometry, arch hooks and kind of listener.
+     */
     public void restore(Snapshot snapshot) {
         Snapshot.Reader reader = new Snapshot.Reader(snapshot);
         core.frames.load(reader);
@@ -227,7 +238,8 @@ public final class Kernel extends KernelPaths {
     }
 
     /**
-     * Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Describes each that stays taken.
+     * Reclaims the blocks of tag storage that hold no tags, as memory pressure would. Passes {@code report} a
+     * description of each such block that could not be reclaimed.
      */
     public void reclaimTagStorage(Consumer<String> report) {
         core.storage.reclaimIdleBlocks(report);

@@ -16,8 +16,9 @@ import dev.pagetwin.spec.id.VpnNo;
 import java.util.function.Consumer;
 
 /**
- * A live, read-only view of a kernel's raw counters and flags, even if inconsistent. Indices must lie within the
- * {@link Geometry}. A getter for a PTE, call or folio is valid only if one of the matching kind exists.
+ * A live, read-only view of a kernel's raw counters and flags. It works even if they are inconsistent. Indices must lie
+ * within the {@link Geometry}. A getter for a PTE, call or folio is valid only if that thing exists and is of the right
+ * kind. For example, {@link #pteSlot} requires a swap entry.
  *
  * <p>The checker reads the implementation's state through this class, to compare it with the specification's.
  */
@@ -209,13 +210,17 @@ public final class KernelView {
         return k.frames.data(pfn);
     }
 
-    /** The state of the page's tag flags. A page whose tags are saved by PFN, pending tag storage, counts as tagged. */
+    /**
+     * The state of the page's tag flags. A <em>parked</em> page counts as tagged. That is a page which has no tag
+     * storage yet, so that its tags are saved in a table by PFN.
+     */
     public TagState tagState(@PfnNo int pfn) {
         return k.storage.isParked(pfn) ? TagState.TAGGED : k.frames.tagState(pfn);
     }
 
     /**
-     * Reads a page's tags, from tag memory or saved by PFN, regardless of {@code PG_mte_tagged}.
+     * Reads a page's tags from tag memory, or from the table by PFN if the page is parked. Ignores
+     * {@code PG_mte_tagged}.
      *
      * @param packed scratch buffer of {@link Geometry#tagBytes} bytes
      * @param tagsOut receives one tag per granule
@@ -271,7 +276,7 @@ public final class KernelView {
         return k.swap.count(slot);
     }
 
-    /** The page that the swap cache finds for the slot, or -1. */
+    /** The page that is in the swap cache for the slot, or -1. */
     public @PfnNo int cachedAt(@SlotNo int slot) {
         return k.swap.cachedAt(slot);
     }

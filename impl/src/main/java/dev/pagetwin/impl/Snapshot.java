@@ -47,8 +47,9 @@ public final class Snapshot {
     }
 
     /**
-     * Builds a snapshot from values written in a fixed order. Eight small values share a word. Most arrays have two or
-     * three elements, so loops are faster than bulk copies. Reusable.
+     * Builds a snapshot from values written in a fixed order. Eight small values share a word. Most arrays that are
+     * written have only two or three elements, so loops are faster than bulk copies. A writer can be used again after
+     * {@code take}.
      */
     public static final class Writer {
         private long[] words = new long[32];

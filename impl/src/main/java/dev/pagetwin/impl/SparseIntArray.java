@@ -11,6 +11,7 @@ public final class SparseIntArray {
     /** The maximum length of the dense form. */
     public static final int DENSE = 1 << 16;
 
+    /** The value of {@link #nonDefaults} when the count is out of date. */
     private static final int UNKNOWN = -1;
 
     private final int defaultValue;
@@ -54,7 +55,9 @@ public final class SparseIntArray {
             int oldValue = dense[i];
             dense[i] = value;
             if (oldValue != value && nonDefaults != UNKNOWN) {
-                nonDefaults += (value == defaultValue ? 0 : 1) - (oldValue == defaultValue ? 0 : 1);
+                int added = value == defaultValue ? 0 : 1;
+                int removed = oldValue == defaultValue ? 0 : 1;
+                nonDefaults += added - removed;
             }
         } else if (value != defaultValue) {
             map.put(i, value);
@@ -133,7 +136,8 @@ public final class SparseIntArray {
     }
 
     public void load(Snapshot.Reader in) {
-        if (in.getInt() == 0) {
+        boolean empty = in.getInt() == 0;
+        if (empty) {
             clear(0, length);
             return;
         }

@@ -4,12 +4,14 @@ import dev.pagetwin.impl.mm.PteCodec;
 import org.apiguardian.api.API;
 
 /**
- * A design of contpte: the PTE accessors that core mm calls, under the page table lock. The design chooses when a block
- * has {@code PTE_CONT}. Decode and change PTEs with {@link PteCodec}.
+ * An implementation (a <em>design</em>) of contpte, arm64's mapping of an aligned block of PTEs by one TLB entry. The
+ * hooks are the PTE accessors that core mm calls, under the page table lock. The design chooses when a block has
+ * {@code PTE_CONT}. Decode and change PTEs with {@link PteCodec}.
  *
- * <p>After each call that writes, core mm flushes the TLB for the PTEs that it named. Any other flush is the design's.
- * Hardware may record an access to a block in any of its PTEs, and between any two accesses of a hook. The accessors
- * are those of Linux 7.3. The model itself writes PMD mappings.
+ * <p>After each call that writes, core mm flushes the TLB for the PTEs that it has passed to the call. The design must
+ * do any other flush itself. Hardware may record an access to a block in any PTE of the block. It may do so at any
+ * time, even between two PTE accesses of one hook. The accessors are those of Linux 7.3. The model itself writes PMD
+ * mappings.
  */
 @API(status = API.Status.MAINTAINED, since = "1.1")
 public interface PageTableHooks extends DesignHooks {

@@ -20,8 +20,8 @@ import java.util.Set;
 
 /**
  * Runs whole system calls, without letting other threads run in between. Each public operation is equivalent to the
- * sequence of {@link KernelPaths} steps that its javadoc lists. A rejected or failed step ends the call, and its result
- * is the call's.
+ * sequence of {@link KernelPaths} steps that its javadoc lists. A rejected or failed step ends the call, and the call
+ * returns that step's result.
  *
  * <p>Each operation loops over its range. It first offers the next PTEs to a fast path (see {@link PteRuns}), which
  * returns how many it has handled. If that is 0, it takes a single step. {@code BulkTest} checks that both ways reach
@@ -98,6 +98,7 @@ public final class Bulk {
             if (handled == 0) {
                 result = steps.fork.copyPte(mm, /* dupFails= */ false);
             } else {
+                // Move the call on to the address after the run, or end it if no PTE is left.
                 steps.fork.proceed(mm, child, va + handled);
             }
         }
@@ -116,7 +117,7 @@ public final class Bulk {
         return result == ResultCode.OK ? finishZapping(mm) : result;
     }
 
-    /** Runs the zap that is in progress, if there is one, to its end. */
+    /** If the process is in the middle of zapping a range, zaps the rest of that range. */
     private long finishZapping(int mm) {
         if (k.calls.is(mm, CallKind.ZAPPING)) {
             if (canBatch()) {
@@ -193,6 +194,7 @@ public final class Bulk {
         boolean batching = canBatch();
         if (batching && isClearingForMove(mm)) {
             zapDestinationAndTail(mm, va, len, size, to);
+            // If both ranges are now empty, the call goes on to move PTEs.
             steps.mremap.startIfClear(mm);
         }
         while (result == ResultCode.OK && isClearingForMove(mm)) {
@@ -282,7 +284,8 @@ public final class Bulk {
         boolean batching = canBatch();
         for (int i = 0; i < len; i++) {
             @VpnNo int at = Ids.vpn(va + i);
-            long result = steps.stg.stg(mm, at, 0, pattern.tag(i, 0));
+            // The first granule always takes a real step. Without batching, so do the others.
+            long result = steps.stg.stg(mm, at, /* granule= */ 0, pattern.tag(i, 0));
             if (!batching) {
                 for (int granule = 1; granule < granules && result == ResultCode.OK; granule++) {
                     result = steps.stg.stg(mm, at, granule, pattern.tag(i, granule));
@@ -294,7 +297,7 @@ public final class Bulk {
             if (batching) {
                 // The first store has checked the access and dirtied the PTE. Write all tags of the page at once.
                 for (int granule = 0; granule < granules; granule++) {
-                    NibbleTags.set(packedTags, 0, granule, pattern.tag(i, granule));
+                    NibbleTags.set(packedTags, /* base= */ 0, granule, pattern.tag(i, granule));
                 }
                 k.frames.setTags(PteCodec.pfn(k.mms.pte(mm, at)), packedTags);
             }
@@ -316,7 +319,8 @@ public final class Bulk {
      *   <li>{@code reclaim.drop}.
      * </ol>
      *
-     * <p>If a step is rejected or fails, or the page has other mappings, it is skipped with {@code reclaim.putback}.
+     * <p>If a step is rejected or fails, or the page has other mappings, the page is skipped with
+     * {@code reclaim.putback}.
      */
     public long swapOut(int mm, @VpnNo int va, int len, @SlotNo int firstSlot) {
         if (va + len > k.geometry.vas()) {
@@ -381,7 +385,8 @@ public final class Bulk {
         if (steps.reclaim.writeback(pfn, FailNth.NEVER) != ResultCode.OK || k.frames.isFree(pfn)) {
             return false;
         }
-        if (!k.frames.writeback(pfn)) {
+        boolean isStillBeingWritten = k.frames.writeback(pfn);
+        if (!isStillBeingWritten) {
             return true;
         }
         // An asynchronous device has unlocked the page, so it must be isolated again.
@@ -493,7 +498,7 @@ public final class Bulk {
      *   <li>For each swap entry of the device in each address space: {@code readahead} into the next free frame from
      *       {@code firstPage}, unless the page is in the swap cache; {@code unuse}; and {@code free-swap} if the swap
      *       count is 0.
-     *   <li>For each such entry in the shmem file: {@code readahead} likewise, and {@code shmem.unuse}.
+     *   <li>For each swap entry of the device in the shmem file: {@code readahead} likewise, and {@code shmem.unuse}.
      *   <li>{@code free-swap} for what remains in the swap cache.
      *   <li>{@code swapoff.finish}, whose result is returned.
      * </ol>
@@ -515,6 +520,7 @@ public final class Bulk {
             }
         }
         int first = k.geometry.firstSlot(device);
+        // Stop as soon as no slot of the device is in use.
         for (int i = 0; i < k.geometry.slotsPerDevice() && k.swap.inUse(device); i++) {
             freeSwapIfUnused(Ids.slot(first + i));
         }
@@ -541,6 +547,7 @@ public final class Bulk {
     /** Swaps in one entry for swapoff: by its fast path if possible, otherwise by single steps. */
     private void unusePte(int mm, @VpnNo int va, @SlotNo int slot) {
         @PfnNo int frame = nextFrame();
+        // A guard returns the reason for a rejection, or null if there is none.
         boolean canRead = !k.calls.writeLocked(mm) && k.guards.canReadSlot(slot) == null;
         boolean canUseFastPath = canRead && frame != Ids.NO_PFN && canBatch();
         if (canUseFastPath) {

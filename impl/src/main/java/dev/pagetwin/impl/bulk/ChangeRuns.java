@@ -15,16 +15,17 @@ import java.util.Set;
 
 /**
  * The fast paths of {@link Bulk} for mprotect and mremap. Each handles a <em>run</em> of similar PTEs directly in the
- * raw PTE array, and returns its length; {@link PteRuns} describes the scheme. It uses a <em>fast loop</em>, which
- * calls no arch hook, where the design guarantees that the hooks would do nothing. Otherwise it goes one PTE at a time.
+ * raw PTE array, and returns its length; {@link PteRuns} describes the scheme. The <em>design</em>, the arch code under
+ * test, may guarantee that its hooks would do nothing. A fast path then uses a <em>fast loop</em>, which calls no arch
+ * hook. Otherwise it goes one PTE at a time.
  */
 final class ChangeRuns extends PteRuns {
     /** Whether the hook for moving a PTE does nothing. */
-    private final boolean moveIdle;
+    private final boolean moveHookIsNoOp;
 
     ChangeRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
-        moveIdle = guarantees.contains(Guarantee.MOVE_IDLE);
+        moveHookIsNoOp = guarantees.contains(Guarantee.MOVE_IDLE);
     }
 
     // ---- mprotect
@@ -36,7 +37,8 @@ final class ChangeRuns extends PteRuns {
         byte vma = k.mms.vma(mm, va);
         boolean canUseFastLoop = setPteAtMostInitsTags();
         boolean makesWritable = !VmaFlags.shared(vma) && VmaFlags.prot(vma) == Prot.RW;
-        // The attributes (a PTE without its PFN) that were last seen, and what mprotect makes of them.
+        // The attributes (a PTE without its PFN) that were last seen, and the attributes to which mprotect changes
+        // them.
         long from = PteCodec.NONE;
         long to = PteCodec.NONE;
         int i = 0;
@@ -66,8 +68,8 @@ final class ChangeRuns extends PteRuns {
     }
 
     /**
-     * The fast loop that reads only PTEs: rewrites those with attributes {@code from} to {@code to}. Returns their
-     * number.
+     * The fast loop that reads only PTEs: changes the attributes of consecutive PTEs from {@code from} to {@code to},
+     * and stops at a PTE with other attributes. Returns the number of PTEs changed.
      */
     private static int rewriteAttributes(long[] ptes, int at, int count, long from, long to) {
         for (int i = at; i < at + count; i++) {
@@ -80,8 +82,9 @@ final class ChangeRuns extends PteRuns {
     }
 
     /**
-     * The fast loop that also reads each page: it stops at one that is large, or not tagged or exclusive as the new PTE
-     * requires. Returns the number of PTEs that it has rewritten.
+     * The fast loop that also reads each page: it also stops at a page of a large folio, and at a page that lacks one
+     * of the {@code requiredBits}. The new PTE may require the page to be tagged, or to be exclusive. Returns the
+     * number of PTEs that it has rewritten.
      */
     private static int rewriteAttributes(
             long[] ptes, int at, int count, long from, long to, long[] frameWords, long requiredBits) {
@@ -124,6 +127,8 @@ final class ChangeRuns extends PteRuns {
     int move(int mm, @VpnNo int va, @VpnNo int destination, int max) {
         int from = tables.index(mm, va);
         int to = tables.index(mm, destination);
+        // The PTE counters are kept for each block of PTEs, so a run must stay in one block at both source and
+        // destination.
         int count = limitToBlock(to, limitToBlock(from, max));
         boolean anyPins = !k.mms.noPins();
         long firstPte = ptes[from];
@@ -132,7 +137,7 @@ final class ChangeRuns extends PteRuns {
             return 0;
         }
         int i = 0;
-        if (!anyPins && moveIdle && (swapped || frames.noneLarge())) {
+        if (!anyPins && moveHookIsNoOp && (swapped || frames.noneLarge())) {
             // The fast loop: one array copy, as far as the source PTEs are alike and the destination is empty.
             int alike = swapped
                     ? swapRunLength(ptes, from, count, firstPte)
@@ -144,6 +149,7 @@ final class ChangeRuns extends PteRuns {
         while (i < count && moveOne(mm, Ids.vpn(va + i), Ids.vpn(destination + i), swapped, anyPins)) {
             i++;
         }
+        // The code above has written the raw array. Bring the PTE counters up to date.
         tables.changedAll(from, firstPte, PteCodec.NONE, i);
         tables.changedAll(to, PteCodec.NONE, firstPte, i);
         return i;
@@ -191,9 +197,10 @@ final class ChangeRuns extends PteRuns {
         ptes[from] = PteCodec.NONE;
         ptes[to] = pte;
         if (anyPins) {
+            // A page that was pinned here is no longer at the address of its pin.
             k.mms.displacePin(mm, va);
         }
-        if (!moveIdle) {
+        if (!moveHookIsNoOp) {
             k.arch.movePte(mm, va, destination, pte);
         }
         return true;

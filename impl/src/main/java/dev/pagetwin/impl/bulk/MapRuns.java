@@ -10,17 +10,21 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
-/** The fast paths for fork and for anonymous write faults; see {@link PteRuns}. */
+/**
+ * The fast paths of {@link Bulk} for fork and for anonymous write faults. Each handles a <em>run</em> of similar PTEs
+ * directly in the raw PTE array, and returns its length; {@link PteRuns} describes the scheme. A <em>fast loop</em>
+ * calls no arch hook. Where it stops, one PTE is handled with the hooks, and then the fast loop goes on.
+ */
 final class MapRuns extends PteRuns {
     /** Whether the hook for copying a PTE does nothing. */
-    private final boolean copyIdle;
+    private final boolean copyHookIsNoOp;
 
     /** Whether the hook for a new page only zeroes its tags, and only if asked to. */
     private final boolean prepInitsTags;
 
     MapRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
-        copyIdle = guarantees.contains(Guarantee.COPY_IDLE);
+        copyHookIsNoOp = guarantees.contains(Guarantee.COPY_IDLE);
         prepInitsTags = guarantees.contains(Guarantee.PREPARE_INITS_TAGS);
     }
 
@@ -35,7 +39,7 @@ final class MapRuns extends PteRuns {
         if (PteCodec.isSwap(firstPte)) {
             return forkSwapped(mm, child, va, count);
         }
-        boolean canUseFastLoop = copyIdle && setPteAtMostInitsTags() && frames.wordsHoldAllState();
+        boolean canUseFastLoop = copyHookIsNoOp && setPteAtMostInitsTags() && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isSimplePresent(ptes[from + i])) {
@@ -47,6 +51,7 @@ final class MapRuns extends PteRuns {
             }
             i++;
         }
+        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
         tables.inheritPfnBounds(child, mm);
         tables.changedAll(to, PteCodec.NONE, firstPte, i);
         return i;
@@ -54,10 +59,11 @@ final class MapRuns extends PteRuns {
 
     /**
      * The fast loop of fork: write-protects the parent's PTEs at {@code from}, and copies them to the child's at
-     * {@code to}. Stops at a PTE whose tag access differs from the first's, and at a page that is large or needs its
-     * tags initialised. Returns the number of PTEs.
+     * {@code to}. Stops at a PTE that differs from the first PTE in its kind or its access to tags, and at a page that
+     * is large or needs its tags initialised. Returns the number of PTEs.
      */
     private static int shareRun(long[] ptes, int from, int to, int count, long[] frameWords, boolean needsSetPteHook) {
+        // The "exposure" is the bits of a PTE that give its kind, and say whether it allows access to tags.
         long exposure = PteCodec.exposure(ptes[from]);
         long shareMask = FrameWord.shareMask(needsSetPteHook && PteCodec.exposesTags(exposure));
         for (int i = 0; i < count; i++) {
@@ -70,6 +76,7 @@ final class MapRuns extends PteRuns {
             if (!FrameWord.canShare(page, shareMask)) {
                 return i;
             }
+            // The page gets one more reference and one more mapping, and is no longer exclusive.
             frameWords[pfn] = FrameWord.shared(page);
             long shared = PteCodec.wrprotect(pte);
             ptes[from + i] = shared;
@@ -87,12 +94,13 @@ final class MapRuns extends PteRuns {
         long shared = PteCodec.wrprotect(pte);
         long copy = PteCodec.mkYoung(shared);
         @PfnNo int pfn = PteCodec.pfn(pte);
+        // duplicate() adds a reference and a mapping, or returns false if the page cannot simply be shared.
         if (needsSetPteHook(copy, pfn) || !frames.duplicate(pfn)) {
             return false;
         }
         ptes[from] = shared;
         ptes[to] = copy;
-        if (!copyIdle) {
+        if (!copyHookIsNoOp) {
             k.arch.copyPte(mm, child, va, copy);
         }
         return true;
@@ -112,7 +120,7 @@ final class MapRuns extends PteRuns {
             long shared = PteCodec.swapShared(pte);
             ptes[from + i] = shared;
             ptes[to + i] = shared;
-            if (!copyIdle) {
+            if (!copyHookIsNoOp) {
                 k.arch.copyPte(mm, child, Ids.vpn(va + i), shared);
             }
         }
@@ -128,6 +136,7 @@ final class MapRuns extends PteRuns {
         int count = k.mms.vmaRunLength(mm, va, limitToBlock(at, max));
         byte vma = k.mms.vma(mm, va);
         boolean mte = VmaFlags.mte(vma);
+        // The new PTE of every page, except for its PFN.
         long template = PteCodec.present(Ids.pfn(0), VmaFlags.prot(vma), mte, /* dirty= */ true);
         boolean canUseFastLoop = prepInitsTags && setPteAtMostInitsTags();
         boolean tagged = mte && setPteInitsTags;
@@ -147,6 +156,7 @@ final class MapRuns extends PteRuns {
             }
             i++;
         }
+        // The loop has written the raw arrays. Bring the range of mapped PFNs and the PTE counters up to date.
         tables.widenPfnBounds(mm, page, i);
         tables.changedAll(at, PteCodec.NONE, template, i);
         return i;

@@ -18,8 +18,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The fast paths for swap-in, by a fault or by swapoff. {@link #swapInRun} handles a run of swap entries, as
- * {@link PteRuns} describes, and skips the arch hooks that the design guarantees to have no effect. {@link #swapIn}
- * handles one entry and calls all hooks.
+ * {@link PteRuns} describes, and skips the arch hooks that the design (the arch code under test) guarantees to have no
+ * effect. {@link #swapIn} handles one entry and calls all hooks.
  *
  * <p>The preconditions of the fault or swapoff, the VMA flags and the swapoff state cannot change during a run, so they
  * are read once. An answer of {@link UntaggedSlots} stays valid too, since a run saves no tags.
@@ -28,10 +28,10 @@ final class SwapInRuns extends PteRuns {
     /** The allocation cursor of {@link #swapInRun}: no frame between its first frame and this one is free. */
     private @PfnNo int frame = Ids.pfn(0);
 
-    /** Tells which slots have no saved tags, or null if the design cannot. */
+    /** Tells which slots have no saved tags, or null if the design cannot tell. */
     private final @Nullable UntaggedSlots untagged;
 
-    /** Whether swap-in needs no hooks but those that restore and initialise tags. */
+    /** Whether swap-in needs no hooks but the hooks that restore and initialise tags. */
     private final boolean onlyRestores;
 
     SwapInRuns(Core k, Set<Guarantee> design) {
@@ -67,6 +67,7 @@ final class SwapInRuns extends PteRuns {
         while (i < count && PteCodec.isSwapLike(ptes[at + i], firstEntry) && advanceToFreeFrame()) {
             int swappedIn = needsTagInit ? 0 : swapInUntagged(at + i, count - i, firstEntry, template, toSlotCache);
             if (swappedIn > 0) {
+                // Leave the cursor at the last frame that was used.
                 frame = Ids.pfn(frame + swappedIn - 1);
                 i += countBatched(FastLoop.SWAP_IN, swappedIn);
             } else {
@@ -77,7 +78,7 @@ final class SwapInRuns extends PteRuns {
                 i++;
             }
         }
-        // The loop has written the raw arrays. Bring the counters and the PFN bounds up to date.
+        // The loop has written the raw arrays. Bring the counters and the range of mapped PFNs up to date.
         swap.countFreed(PteCodec.swapType(firstEntry), i, toSlotCache);
         int framesExamined = Math.min(frame + 1, frameWords.length) - firstFrame;
         tables.widenPfnBounds(mm, firstFrame, framesExamined);
@@ -178,13 +179,17 @@ final class SwapInRuns extends PteRuns {
         return at < frameWords.length && frameWords[at] == FrameWord.UNUSED;
     }
 
-    /** Whether the locks and the VMA's flags permit the fault, or else swapoff. */
+    /**
+     * Whether the locks and the VMA's flags permit the swap-in. It is for a page fault if {@code fault}, and otherwise
+     * for swapoff.
+     */
     private boolean maySwapIn(int mm, byte vma, boolean fault) {
         return fault ? permitsReadFault(mm, vma) : !k.calls.writeLocked(mm);
     }
 
     /** Whether a private read fault may start in a VMA with these flags. */
     private boolean permitsReadFault(int mm, byte vma) {
+        // A guard returns the reason for a rejection, or null if there is none.
         return VmaFlags.mapped(vma)
                 && !VmaFlags.shared(vma)
                 && VmaFlags.prot(vma).readable()
@@ -195,12 +200,14 @@ final class SwapInRuns extends PteRuns {
 
     /** Whether a fault on this swap entry in a private VMA may start and read the slot. */
     boolean faultCanRead(int mm, @VpnNo int va, @SlotNo int slot) {
+        // The guard returns null if the slot can be read.
         return permitsReadFault(mm, k.mms.vma(mm, va)) && k.guards.canReadSlot(slot) == null;
     }
 
     /**
-     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0. Never
-     * waits for tags: the new page has tag storage and no {@code PG_mte_lock} holder.
+     * Reads a slot into a free frame and maps it. The page leaves the swap cache if the swap count drops to 0. The
+     * swap-in never has to wait for tags, because the new page has tag storage and nobody holds its
+     * {@code PG_mte_lock}.
      *
      * @param fault true for a page fault, false for swapoff
      */
@@ -223,15 +230,15 @@ final class SwapInRuns extends PteRuns {
         int at = tables.index(mm, va);
         long oldPte = ptes[at];
         frames.setAnonExclusive(pfn, PteCodec.swapExclusive(oldPte));
-        k.arch.swapRestoreFolio(slot, pfn, 1);
+        k.arch.swapRestoreFolio(slot, pfn, /* pages= */ 1);
         k.arch.restoreOne(mm, va, pte, slot, pfn);
         frames.addRmap(pfn);
         if (needsSetPteHook(pte, pfn)) {
             k.arch.setPte(mm, va, pte);
         }
         ptes[at] = pte;
-        tables.widenPfnBounds(mm, pfn, 1);
-        tables.changedAll(at, oldPte, pte, 1);
+        tables.widenPfnBounds(mm, pfn, /* count= */ 1);
+        tables.changedAll(at, oldPte, pte, /* count= */ 1);
         if (fault) {
             k.arch.doSwapPage(mm, va, pte, slot, pfn);
         }
@@ -243,6 +250,7 @@ final class SwapInRuns extends PteRuns {
     private void swapInShared(int mm, @VpnNo int va, @SlotNo int slot, @PfnNo int pfn, boolean fault) {
         Readahead.intoCache(k, slot, pfn);
         long pte = k.mapping.swappedIn(mm, va, pfn);
+        // Take a reference for the new mapping.
         frames.get(pfn);
         k.mapping.swapRestore(slot, pfn);
         k.arch.restoreOne(mm, va, pte, slot, pfn);

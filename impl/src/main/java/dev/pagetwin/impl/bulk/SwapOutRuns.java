@@ -16,16 +16,17 @@ import java.util.Set;
 
 /**
  * The fast paths for swap-out to consecutive slots. {@link #swapOutRun} handles a run of pages, as {@link PteRuns}
- * describes. {@link #swapOut} handles one page, and works for any design.
+ * describes. {@link #swapOut} handles one page, and works for any design (the arch code under test).
  *
- * <p>A run allocates from one swap device and frees no slot. So the preconditions of reclaim, the device states and the
- * free space at higher priorities are read once.
+ * <p>A run allocates from one swap device and frees no slot. So three things cannot change during a run, and are read
+ * only once: the preconditions of reclaim, the states of the devices, and whether a device of higher priority has free
+ * space.
  */
 final class SwapOutRuns extends PteRuns {
     private final ZapRuns zap;
 
     /** Whether the hooks for unmapping a page and dropping it from the swap cache do nothing. */
-    private final boolean unmapIdle;
+    private final boolean unmapHooksAreNoOps;
 
     /** Whether the swap-out hook does nothing for an untagged page. */
     private final boolean skipsUntagged;
@@ -36,7 +37,7 @@ final class SwapOutRuns extends PteRuns {
     SwapOutRuns(Core k, Set<Guarantee> guarantees, ZapRuns zap) {
         super(k, guarantees);
         this.zap = zap;
-        unmapIdle = guarantees.contains(Guarantee.UNMAP_IDLE);
+        unmapHooksAreNoOps = guarantees.contains(Guarantee.UNMAP_IDLE);
         skipsUntagged = guarantees.contains(Guarantee.SAVE_SKIPS_UNTAGGED);
         freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
@@ -49,14 +50,14 @@ final class SwapOutRuns extends PteRuns {
      */
     int swapOutRun(int mm, @VpnNo int va, int max, @SlotNo int slot) {
         byte vma = k.mms.vma(mm, va);
-        boolean canBatch = unmapIdle
+        boolean canBatch = unmapHooksAreNoOps
                 && skipsUntagged
                 && freeClearsFlags
                 && frames.wordsHoldAllState()
                 && !VmaFlags.locked(vma)
                 && permitsReclaim(mm)
-                && k.guards.canAllocSlots(slot, /* order= */ 0) == null;
-        if (!canBatch) {
+                && canAllocate(slot);
+                if (!canBatch) {
             return 0;
         }
         int at = tables.index(mm, va);
@@ -76,6 +77,7 @@ final class SwapOutRuns extends PteRuns {
             }
             i++;
         }
+        // The loop has written the raw array. Bring the PTE counters up to date.
         tables.changedAll(at, firstPte, swap.entry(slot, /* exclusive= */ false), i);
         return i;
     }
@@ -94,11 +96,13 @@ final class SwapOutRuns extends PteRuns {
             }
             int pfn = PteCodec.pfn(pte);
             long page = frameWords[pfn];
+            // "Private" means that this PTE holds the only reference to an ordinary anonymous page.
             if (!FrameWord.isPrivate(page) || FrameWord.isTagged(page) || !swap.isFree(Ids.slot(slot + i))) {
                 return i;
             }
             swap.allocateUncounted(Ids.slot(slot + i), FrameWord.data(page));
             frameWords[pfn] = FrameWord.UNUSED;
+            // The swap entry for the slot that lies i slots after the first.
             ptes[at + i] = PteCodec.swapAfter(entry, i, FrameWord.isExclusive(page));
         }
         return count;
@@ -120,7 +124,7 @@ final class SwapOutRuns extends PteRuns {
     /** Writes out and frees an unmapped page. If saving its tags fails, it stays in the swap cache. */
     private void writeAndFree(@PfnNo int pfn, @SlotNo int slot) {
         k.tagAccess.beginAllocations(FailNth.NEVER);
-        boolean saved = k.arch.prepareToSwapFolio(pfn, slot, 1);
+        boolean saved = k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1);
         k.tagAccess.endAllocations();
         if (saved) {
             swap.setData(slot, frames.data(pfn));
@@ -135,6 +139,7 @@ final class SwapOutRuns extends PteRuns {
 
     /** Whether reclaim may unmap pages of the address space: no call in progress holds a page table lock. */
     boolean permitsReclaim(int mm) {
+        // clearing() and sawUntagged() mean that an mprotect is between two steps for one PTE.
         return !k.calls.is(mm, CallKind.COLLAPSING) && !k.calls.clearing(mm) && !k.calls.sawUntagged(mm);
     }
 
@@ -148,11 +153,11 @@ final class SwapOutRuns extends PteRuns {
         boolean eligible = isSimplePresent(pte)
                 && frames.isPrivate(pfn)
                 && !VmaFlags.locked(k.mms.vma(mm, va))
-                && k.guards.canAllocSlots(slot, /* order= */ 0) == null;
+                && canAllocate(slot);
         if (!eligible) {
             return false;
         }
-        if (!unmapIdle) {
+        if (!unmapHooksAreNoOps) {
             unmapWithHooks(mm, va, pte, pfn, slot);
             return true;
         }
@@ -162,6 +167,10 @@ final class SwapOutRuns extends PteRuns {
         return true;
     }
 
+    private boolean canAllocate(@SlotNo int slot) {
+        return k.guards.canAllocSlots(slot, /* order= */ 0) == null;
+    }
+    
     private void replacePte(int at, long oldPte, long newPte) {
         ptes[at] = newPte;
         tables.changedAll(at, oldPte, newPte, 1);
@@ -180,9 +189,10 @@ final class SwapOutRuns extends PteRuns {
             return;
         }
         k.mms.setPte(mm, va, swap.entry(slot, frames.anonExclusive(pfn)));
+        // Drop the mapping and its reference.
         frames.drop(pfn, /* dirty= */ false);
         k.tagAccess.beginAllocations(FailNth.NEVER);
-        if (k.arch.prepareToSwapFolio(pfn, slot, 1)) {
+        if (k.arch.prepareToSwapFolio(pfn, slot, /* pages= */ 1)) {
             swap.setData(slot, frames.data(pfn));
             k.arch.swapCacheDropped(pfn, slot);
             k.release.deleteFromSwapCache(pfn);

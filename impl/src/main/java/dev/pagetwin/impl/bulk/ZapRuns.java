@@ -9,10 +9,15 @@ import dev.pagetwin.spec.id.PfnNo;
 import dev.pagetwin.spec.id.VpnNo;
 import java.util.Set;
 
-/** The fast path for {@code zap_pte_range}; see {@link PteRuns}. */
+/**
+ * The fast path of {@link Bulk} for {@code zap_pte_range}. To <em>zap</em> a PTE is to clear it and release its page or
+ * swap slot. This class handles a <em>run</em> of similar PTEs directly in the raw PTE array; {@link PteRuns} describes
+ * the scheme. The <em>fast loop</em> calls no arch hook. Where it stops, one PTE is zapped with the hooks, and then the
+ * fast loop goes on.
+ */
 final class ZapRuns extends PteRuns {
     /** Whether the hook for zapping a PTE does nothing. */
-    private final boolean zapIdle;
+    private final boolean zapHookIsNoOp;
 
     /** Whether the hook for freeing a page only clears its tag flags. */
     private final boolean freeClearsFlags;
@@ -23,7 +28,7 @@ final class ZapRuns extends PteRuns {
     ZapRuns(Core k, Set<Guarantee> guarantees) {
         super(k, guarantees);
         hasFile = k.geometry.offsets() > 0;
-        zapIdle = guarantees.contains(Guarantee.ZAP_IDLE);
+        zapHookIsNoOp = guarantees.contains(Guarantee.ZAP_IDLE);
         freeClearsFlags = guarantees.contains(Guarantee.FREE_CLEARS_FLAGS);
     }
 
@@ -31,20 +36,21 @@ final class ZapRuns extends PteRuns {
     int zap(int mm, @VpnNo int va, int max) {
         int at = tables.index(mm, va);
         int count = limitToBlock(at, max);
-        boolean pins = !k.mms.noPins();
+        boolean anyPins = !k.mms.noPins();
         long firstPte = ptes[at];
         boolean swapped = PteCodec.isSwap(firstPte);
-        boolean canUseFastLoop = !swapped && !pins && zapIdle && frames.wordsHoldAllState();
+        boolean canUseFastLoop = !swapped && !anyPins && zapHookIsNoOp && frames.wordsHoldAllState();
         int i = 0;
         while (i < count) {
             if (canUseFastLoop && isSimplePresent(ptes[at + i])) {
                 i += countBatched(FastLoop.ZAP, zapPresentRun(ptes, at + i, count - i, frameWords, freeClearsFlags));
             }
-            if (i == count || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, pins)) {
+            if (i == count || !zapOne(mm, Ids.vpn(va + i), at + i, swapped, anyPins)) {
                 break;
             }
             i++;
         }
+        // The loop has written the raw array. Bring the PTE counters up to date.
         tables.changedAll(at, firstPte, PteCodec.NONE, i);
         return i;
     }
@@ -64,8 +70,10 @@ final class ZapRuns extends PteRuns {
             int pfn = PteCodec.pfn(pte);
             long page = frameWords[pfn];
             if (freesPages && FrameWord.isSole(page)) {
+                // This was the only mapping, so the page is freed.
                 frameWords[pfn] = FrameWord.UNUSED;
             } else if (FrameWord.isShared(page) && !(hasFile && k.cache.holds(Ids.pfn(pfn)))) {
+                // Other mappings remain. Drop one reference and one mapping.
                 frameWords[pfn] = FrameWord.unshared(page);
             } else {
                 return i;
@@ -79,20 +87,21 @@ final class ZapRuns extends PteRuns {
      * Zaps one PTE. Returns false, changing nothing, if it is not ordinary or not of the run's kind.
      *
      * @param swapped whether the run consists of swap entries
-     * @param pins whether any page is pinned
+     * @param anyPins whether any page is pinned
      */
-    private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean pins) {
+    private boolean zapOne(int mm, @VpnNo int va, int at, boolean swapped, boolean anyPins) {
         long pte = PteCodec.canonical(ptes[at]);
         boolean belongsToRun =
                 swapped ? PteCodec.isSwap(pte) : isSimplePresent(pte) && frames.isSmallAndUncached(PteCodec.pfn(pte));
         if (!belongsToRun) {
             return false;
         }
-        if (!zapIdle) {
+        if (!zapHookIsNoOp) {
             k.arch.zapPte(mm, va, pte);
         }
         ptes[at] = PteCodec.NONE;
-        if (pins) {
+        if (anyPins) {
+            // A page that was pinned here is no longer at the address of its pin.
             k.mms.displacePin(mm, va);
         }
         if (swapped) {

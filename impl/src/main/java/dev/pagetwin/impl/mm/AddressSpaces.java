@@ -17,7 +17,7 @@ import java.util.Objects;
  * <em>pin</em> is a reference that {@code pin_user_pages} has taken on the page at an address.
  *
  * <p>There are no VMA objects. Each virtual page has the flags of its VMA, and its offset in the shmem file if the VMA
- * is shared. These arrays, like those of the PTEs and pins, are indexed by {@code mm * vas + va}.
+ * is shared. These arrays, like the arrays of PTEs and pins, are indexed by {@code mm * vas + va}.
  *
  * <p>There is no PMD level either. A PMD mapping is stored as one PTE value for each of its pages, and a bit in
  * {@link #pmdBitmap} marks the range as PMD-mapped.
@@ -81,10 +81,12 @@ public final class AddressSpaces {
         vmas = new byte[mms * vas];
         offsets = new SparseIntArray(geometry.offsets() == 0 ? 0 : mms * vas, NO_OFFSET);
         pins = new SparseIntArray(mms * vas, Ids.NO_PFN);
-        pinFlags = new SparseIntArray(mms * vas, 0);
+        pinFlags = new SparseIntArray(mms * vas, /* defaultValue= */ 0);
         mtePages = new int[mms];
         pmdOrder = geometry.order();
-        bitmapBytesPerMm = pmdOrder == 0 ? 0 : ((vas >> pmdOrder) + Byte.SIZE - 1) / Byte.SIZE;
+        int pmdRangesPerMm = pmdOrder == 0 ? 0 : vas >> pmdOrder;
+        // One bit for each range, rounded up to whole bytes.
+        bitmapBytesPerMm = (pmdRangesPerMm + Byte.SIZE - 1) / Byte.SIZE;
         pmdBitmap = new byte[mms * bitmapBytesPerMm];
     }
 
@@ -141,13 +143,13 @@ public final class AddressSpaces {
     /** The number of consecutive pages from {@code va} with equal VMA flags, capped at {@code max}. */
     public int vmaRunLength(int mm, @VpnNo int va, int max) {
         int at = mm * vas + va;
-        // Compares each page's flags with those of the next page.
+        // Compare the array with itself, shifted by one page. The first mismatch is the last page of the run.
         int firstChange = Arrays.mismatch(vmas, at, at + max - 1, vmas, at + 1, at + max);
         return firstChange < 0 ? max : firstChange + 1;
     }
 
     /**
-     * The number of consecutive pages from {@code va} whose PTEs fork copies, capped at {@code max}.
+     * Counts the consecutive pages from {@code va} that lie in VMAs whose PTEs are copied by fork, up to {@code max}.
      *
      * @throws IndexOutOfBoundsException if the range reaches outside the address space
      */
@@ -289,6 +291,7 @@ public final class AddressSpaces {
      */
     public boolean permits(int mm, @VpnNo int va, boolean write) {
         long word = ptes[mm * vas + va];
+        // PteCodec.permits() says whether hardware can write without a fault or a PTE update.
         return PteCodec.isYoung(word) && (write ? PteCodec.permits(word) : PteCodec.isValid(word));
     }
 
@@ -297,6 +300,7 @@ public final class AddressSpaces {
         if (isPmdMapped(mm, va)) {
             tables.hardwareMarkPmd(mm, pmdStart(va), 1 << pmdOrder, /* write= */ false);
         } else if (tables.cpu().managesDirty()) {
+            // This CPU updates the young and dirty flags in hardware.
             tables.hardwareYoung(mm, va);
         } else {
             takeFlagFault(mm, va, /* write= */ false);
@@ -342,7 +346,9 @@ public final class AddressSpaces {
     /** Whether the page is PMD-mapped ({@code pmd_leaf}). */
     public boolean isPmdMapped(int mm, int va) {
         int range = va >> pmdOrder;
-        if (pmdOrder == 0 || range >= vas >> pmdOrder) {
+        // The pages after the last whole PMD-sized range have no bit.
+        int wholeRanges = vas >> pmdOrder;
+        if (pmdOrder == 0 || range >= wholeRanges) {
             return false;
         }
         return (pmdBitmap[bitmapIndex(mm, range)] & bitmapMask(range)) != 0;
@@ -379,12 +385,15 @@ public final class AddressSpaces {
         return countPmdsOf(head, /* withMigrationEntries= */ true);
     }
 
-    /** Counts the PMDs that refer to a folio. Skips the address spaces whose PFN bounds exclude the folio. */
+    /**
+     * Counts the PMDs that refer to a folio. Skips the address spaces that cannot map the folio, because its PFN is
+     * outside the range of PFNs that they have ever mapped.
+     */
     private int countPmdsOf(@PfnNo int head, boolean withMigrationEntries) {
         int n = 0;
         for (int mm = 0; mm < mms && pmdCount > 0; mm++) {
             for (int i = 0; i < bitmapBytesPerMm && tables.mayMap(mm, head); i++) {
-                // Visits the set bits of the byte, from the lowest.
+                // Visit the set bits of the byte, from the lowest. "bits &= bits - 1" clears the lowest set bit.
                 for (int bits = pmdBitmap[mm * bitmapBytesPerMm + i] & 0xff; bits != 0; bits &= bits - 1) {
                     int range = i * Byte.SIZE + Integer.numberOfTrailingZeros(bits);
                     int va = range << pmdOrder;
@@ -418,7 +427,8 @@ public final class AddressSpaces {
 
     /** Rounds a virtual page down to a PMD boundary. */
     public @VpnNo int pmdStart(@VpnNo int va) {
-        return Ids.vpn(va >> pmdOrder << pmdOrder);
+        int range = va >> pmdOrder;
+        return Ids.vpn(range << pmdOrder);
     }
 
     /** The address of the first non-empty PTE from {@code first} to {@code last}, or {@link Ids#NO_VPN}. */
@@ -433,6 +443,7 @@ public final class AddressSpaces {
     private @VpnNo int firstOfKinds(int mm, int first, int last, int kinds) {
         int base = mm * vas;
         int at = tables.firstOfKinds(base + first, base + last, kinds);
+        // The search returns an index past the range if it finds nothing.
         return at <= base + last ? Ids.vpn(at - base) : Ids.NO_VPN;
     }
 

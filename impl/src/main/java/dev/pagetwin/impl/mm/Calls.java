@@ -18,8 +18,8 @@ import dev.pagetwin.spec.id.ZapReason;
  * snapshots.
  *
  * <p>For example, {@link #fork} records the child and the next PTE to copy. Each later step of the fork reads them with
- * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the following one, or {@link #end}
- * after the last.
+ * {@link #child} and {@link #va}, copies that PTE, and calls {@code fork} again with the address of the following PTE.
+ * After the last PTE, it calls {@link #end} instead.
  *
  * <p>A <em>zap</em> clears the PTEs of a range, for munmap, exit or {@code MADV_DONTNEED}. To <em>reserve</em> a tag
  * storage block is to empty it of data, so that it can hold the memory tags of a page.
@@ -55,7 +55,10 @@ public final class Calls {
     /** The address space that a fork creates. */
     private final int[] child;
 
-    /** A boolean whose meaning depends on the kind of call, or one of the two values for an mprotect. */
+    /**
+     * For most kinds of call, a boolean whose meaning depends on the kind. For an mprotect, it is 0, {@link #CLEARING}
+     * or {@link #SAW_UNTAGGED}.
+     */
     private final byte[] flag;
 
     /** The source page of a COW fault, or the tag storage block that is being reserved. */
@@ -168,7 +171,10 @@ public final class Calls {
         flag[mm] = toFlag(allocating);
     }
 
-    /** Advances a tag storage reservation to a block, with the attempts that have failed there. */
+    /**
+     * Records the block that a tag storage reservation works on next, and how many attempts to reserve that block have
+     * failed.
+     */
     public void reserveNext(int mm, @PfnNo int block, int tries) {
         from[mm] = block;
         len[mm] = tries;
@@ -397,6 +403,7 @@ public final class Calls {
 
     /** Whether each field is within the geometry. {@link #last} and {@link #page} may also be -1, for "none". */
     private boolean argumentsAreInRange(int mm, Geometry geometry) {
+        // A reservation uses "len" for its failed attempts. An mremap's length may be the whole address space.
         int lenLimit = is(mm, CallKind.RESERVING) ? MAX_TRIES : geometry.vas() + 1;
         return isIndex(va[mm], geometry.vas())
                 && isIndexOrNone(last[mm], geometry.vas())
@@ -487,6 +494,7 @@ public final class Calls {
     public void load(Snapshot.Reader in) {
         for (int mm = 0; mm < kind.length; mm++) {
             CallKind saved = KINDS[in.getByte()];
+            // begin() keeps the count of forks right, and zeroes the fields. An unchanged kind needs neither.
             if (!is(mm, saved)) {
                 begin(mm, saved, UNUSED_VPN);
             }

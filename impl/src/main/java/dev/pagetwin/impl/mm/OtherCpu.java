@@ -10,19 +10,21 @@ import java.util.function.LongSupplier;
  * Simulates, without a second thread, another CPU that makes one access to a page in the middle of one step. The access
  * is a load or a store, for which hardware marks the PTE, or a lockless read of the PTE, as in GUP-fast.
  *
- * <p>{@link PageTables} calls this class before each read and write of a PTE. It counts the relevant ones, and acts
- * just before the one with the given number. That point is the <em>moment</em> of the race, as the specification's
- * {@code PteRace} defines it. There are three cases:
+ * <p>{@link PageTables} calls this class before each read and write of a PTE. This class counts the relevant reads or
+ * writes, and acts just before the n-th, where n is the constructor's {@code number}. That point is the <em>moment</em>
+ * of the race, as the specification's {@code PteRace} defines it. There are three cases:
  *
  * <ul>
- *   <li>A load or store counts the step's reads, or its writes, of the PTE. At the moment it marks the PTE.
- *   <li>A lockless reader with {@code beforeWrite} counts the step's writes to the PTE's contpte block. At the moment
- *       the whole reader runs, inside the step.
- *   <li>A lockless reader without {@code beforeWrite} starts first, and counts its own reads. At the moment the whole
- *       step runs, inside the reader.
+ *   <li>For a load or store, the count is of the step's reads of the PTE, or with {@code beforeWrite} of its writes.
+ *       When the moment comes, hardware marks the PTE young or dirty.
+ *   <li>For a lockless reader with {@code beforeWrite}, the count is of the step's writes to the PTE's contpte block.
+ *       When the moment comes, the step is suspended, and the whole reader runs.
+ *   <li>A lockless reader without {@code beforeWrite} starts before the step, and the count is of the reader's own
+ *       reads. When the moment comes, the reader is suspended, and the whole step runs.
  * </ul>
  *
- * <p>If the moment never comes, the one that would have run inside runs afterwards.
+ * <p>So in each case an outer party starts first, and an <em>inner party</em> interrupts it. If the outer party ends
+ * before the moment comes, the inner party simply runs after it.
  */
 public final class OtherCpu {
     /**
@@ -31,14 +33,16 @@ public final class OtherCpu {
      */
     private static final int READER_ATTEMPTS = 4;
 
-    /** Ends a lockless reader that waits for the suspended step. Code that runs a reader must let this pass. */
+    /**
+     * Ends a lockless reader that waits for the suspended step. Code that runs a reader must not catch this exception.
+     */
     public static final class ReaderWaits extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private ReaderWaits() {
             super(
                     "the reader waits for the writer",
-                    null,
+                    /* cause= */ null,
                     /* enableSuppression= */ false,
                     /* writableStackTrace= */ false);
         }
@@ -60,7 +64,7 @@ public final class OtherCpu {
     /** The reads or writes that are left until the moment; 0 once it has come. */
     private int countdown;
 
-    /** How many more PTEs a reader inside the step may read; 0 if none is running. */
+    /** How many more PTEs a reader inside the step may read; 0 if no such reader is running. */
     private int readerBudget;
 
     /** Whether the step has replaced the PTE with a PMD mapping. */
@@ -69,6 +73,7 @@ public final class OtherCpu {
     /** The step that is being raced, which returns its result code. */
     private LongSupplier step = () -> 0;
 
+    /** The step's result code, once the step has run. */
     private long result;
 
     /** @param number the number of the read or write before which the access comes, from 1 */
@@ -97,13 +102,16 @@ public final class OtherCpu {
             tables.otherCpu = null;
         }
         if (!overlapped()) {
-            runAtMoment();
+            runInnerParty();
         }
         reportBlock();
         return result;
     }
 
-    /** Whether the moment came. If not, the step is too short for this number, and for every higher one. */
+    /**
+     * Whether the moment came. If not, there were fewer reads or writes than {@code number}, so a race with a higher
+     * number would not overlap either.
+     */
     public boolean overlapped() {
         return countdown == 0;
     }
@@ -114,6 +122,7 @@ public final class OtherCpu {
 
     /** Called before each read of a PTE, by the step or by the reader. */
     void beforeRead(int readMm, int readVa) {
+        // Cut off a reader that has used up its budget of reads.
         if (readerBudget > 0 && --readerBudget == 0) {
             throw new ReaderWaits();
         }
@@ -125,7 +134,7 @@ public final class OtherCpu {
 
     /** Called before each write of a PTE by the step. */
     void beforeWrite(int writtenMm, int writtenVa) {
-        // Two addresses of one block differ only in their low bits.
+        // Two addresses of one block differ only in their low bits, so their XOR is less than the block size.
         boolean inSameBlock = (writtenVa ^ va) < contPtes;
         boolean isRelevant = access == RacingAccess.GUP ? inSameBlock : writtenVa == va;
         if (writtenMm == mm && isRelevant) {
@@ -138,12 +147,12 @@ public final class OtherCpu {
 
     private void countDown() {
         if (countdown > 0 && --countdown == 0) {
-            runAtMoment();
+            runInnerParty();
         }
     }
 
     /** Runs the inner party of the race: the load or store, the step, or the lockless reader. */
-    private void runAtMoment() {
+    private void runInnerParty() {
         if (access != RacingAccess.GUP) {
             markPte();
         } else if (stepIsInsideReader()) {
@@ -169,7 +178,7 @@ public final class OtherCpu {
         if (pte != tables.words()[index] && !pmdMapped) {
             tables.words()[index] = pte;
             if (listener != null) {
-                listener.marked(mm, va, access == RacingAccess.STORE, pte);
+                listener.marked(mm, va, /* dirty= */ access == RacingAccess.STORE, pte);
             }
         }
     }
@@ -204,13 +213,15 @@ public final class OtherCpu {
      * returns.
      */
     private void reportBlock() {
-        int blockStart = va & -contPtes;
+        // Round down to the start of the block.
+        int blockStart = va & ~(contPtes - 1);
         int blockEnd = Math.min(tables.vas(), blockStart + contPtes);
         for (int i = blockStart; i < blockEnd; i++) {
             reportPte(i);
         }
     }
 
+    /** Tells the listener a value that a PTE holds during the race. Only a lockless reader needs this. */
     private void reportPte(int address) {
         HardwareListener listener = tables.listener();
         if (listener != null && access == RacingAccess.GUP) {

@@ -47,12 +47,13 @@ public class PageTables {
 
     private final long[] words;
 
-    /** How many PTEs of each kind each {@link #BLOCK} has, so that a scan can skip the empty ones. */
+    /** How many PTEs of each kind each {@link #BLOCK} has, so that a scan can skip the empty blocks. */
     private final PteCounts counts;
 
     /**
-     * Bounds on the PFNs that each address space has ever referred to, so that rmap walks skip most address spaces.
-     * Every PTE write widens them.
+     * The <em>PFN bounds</em>: for each address space, the lowest and the highest PFN that its PTEs have ever referred
+     * to. An rmap walk skips an address space if the page lies outside the bounds. Every PTE write widens them as
+     * needed.
      */
     private final int[] lowestPfn;
 
@@ -83,6 +84,7 @@ public class PageTables {
         counts = new PteCounts(words.length);
         lowestPfn = new int[geometry.mms()];
         highestPfn = new int[geometry.mms()];
+        // The bounds begin as an empty range.
         Arrays.fill(lowestPfn, Integer.MAX_VALUE);
         Arrays.fill(highestPfn, -1);
         contPtes = geometry.cont();
@@ -141,7 +143,7 @@ public class PageTables {
         exchange(mm, va, word);
     }
 
-    /** {@code xchg_relaxed}: stores a PTE, and returns the one that it replaces. */
+    /** {@code xchg_relaxed}: stores a PTE, and returns the old PTE. */
     protected final long exchange(int mm, int va, long word) {
         if (otherCpu != null) {
             otherCpu.beforeWrite(mm, va);
@@ -154,7 +156,10 @@ public class PageTables {
         return racedYoungWrites;
     }
 
-    /** {@code cmpxchg_relaxed}: stores a PTE if the expected one is there. Returns the one that was there. */
+    /**
+     * {@code cmpxchg_relaxed}: stores {@code word} if the current PTE equals {@code expected}. Returns the old PTE in
+     * either case.
+     */
     protected final long compareAndExchange(int mm, int va, long expected, long word) {
         if (otherCpu != null) {
             otherCpu.beforeWrite(mm, va);
@@ -213,8 +218,8 @@ public class PageTables {
     }
 
     /**
-     * Break-before-make: if a valid PTE is to be replaced by {@code next}, which maps another page, clears and flushes
-     * it first ({@code ptep_clear_flush}).
+     * The "break" of break-before-make, before {@code next} is written. If the old PTE and {@code next} are both valid
+     * and map different pages, clears the old PTE and flushes it from the TLB ({@code ptep_clear_flush}).
      */
     protected final void breakFor(int mm, int va, long next) {
         long oldValue = word(mm, va);
@@ -329,12 +334,18 @@ public class PageTables {
         return hasFlag(flags, YOUNG) ? PteCodec.mkOld(pte) : pte;
     }
 
-    /** Whether {@code flags} includes {@code flag}. A method of its own so that a seeded bug can override it. */
+    /**
+     * Whether {@code flags} includes {@code flag}. A method of its own so that a seeded bug (a deliberate bug that
+     * tests the checker) can override it.
+     */
     protected boolean hasFlag(int flags, int flag) {
         return (flags & flag) != 0;
     }
 
-    /** {@code modify_prot_start_ptes}: returns the first of some present PTEs of one folio, with the flags of all. */
+    /**
+     * {@code modify_prot_start_ptes}: clears {@code count} present PTEs of one folio. Returns the first PTE, with young
+     * and dirty gathered from all.
+     */
     public long modifyProtStart(int mm, @VpnNo int va, int count) {
         return count == 1 ? getAndClear(mm, va) : getAndClearAll(mm, va, count);
     }
@@ -425,6 +436,7 @@ public class PageTables {
     final int firstOfKinds(int from, int last, int kinds) {
         int at = counts.skipEmptyBlocks(from, last, kinds);
         while (at <= last) {
+            // Setting the low bits rounds up to the last index of the block.
             int lastOfBlock = at | (BLOCK - 1);
             int end = Math.min(last, lastOfBlock);
             for (; at <= end; at++) {
@@ -439,7 +451,7 @@ public class PageTables {
     }
 
     /**
-     * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code oldValue} to that of
+     * Accounts for {@code count} PTEs in one {@link #BLOCK} changing from the kind of {@code oldValue} to the kind of
      * {@code newValue}. Only for bulk operations that write {@link #words} directly. They must also report newly mapped
      * PFNs to {@link #widenPfnBounds}.
      */
@@ -455,7 +467,7 @@ public class PageTables {
         }
     }
 
-    /** Widens the address space's PFN bounds to include those of {@code other}. */
+    /** Widens the address space's PFN bounds to include the bounds of the address space {@code other}. */
     public final void inheritPfnBounds(int mm, int other) {
         lowestPfn[mm] = Math.min(lowestPfn[mm], lowestPfn[other]);
         highestPfn[mm] = Math.max(highestPfn[mm], highestPfn[other]);
@@ -491,7 +503,9 @@ public class PageTables {
     /** Describes a malformed PTE in the address space, or returns an empty string. */
     public String malformed(int mm) {
         for (int va = 0; va < vas; va++) {
-            if (PteCodec.withoutCont(words[at(mm, va)]) != words[at(mm, va)]) {
+            long word = words[at(mm, va)];
+            boolean hasContBit = PteCodec.withoutCont(word) != word;
+            if (hasContBit) {
                 return "va " + va + ": PTE_CONT is set, but contpte is disabled";
             }
         }

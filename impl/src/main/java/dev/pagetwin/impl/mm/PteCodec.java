@@ -87,7 +87,7 @@ public final class PteCodec {
     /** The bits that every new present PTE has. */
     private static final long EVERY_PRESENT = PAGE | INNER_SHAREABLE | AF | NOT_GLOBAL | NO_EXEC;
 
-    /** All bits that a present PTE may have, except that of the zero page. */
+    /** All bits that a present PTE may have. {@link #SPECIAL} is left out, since only the zero page has it. */
     private static final long PRESENT_FIELDS = VALID
             | EVERY_PRESENT
             | ATTR_MASK
@@ -170,7 +170,9 @@ public final class PteCodec {
 
     /** {@code pte_dirty}: software or hardware dirty. */
     public static boolean isDirty(long pte) {
-        return (pte & DIRTY) != 0 || (pte & (DBM | RDONLY)) == DBM;
+        // Hardware records a write by clearing RDONLY in a writable PTE.
+        boolean isHardwareDirty = (pte & (DBM | RDONLY)) == DBM;
+        return (pte & DIRTY) != 0 || isHardwareDirty;
     }
 
     /** {@code pte_mkdirty}. Leaves the access flag unchanged, and clears {@code PTE_CONT}. */
@@ -184,12 +186,14 @@ public final class PteCodec {
         if (!isPresent(pte)) {
             return pte;
         }
+        // Build a clean PTE from scratch, and copy over the bits that present() does not set.
         long kept = pte & (CONT | FAULT_ON_ACCESS);
         return kept | withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), /* dirty= */ false), pte);
     }
 
     /** {@code pte_wrprotect}. Preserves dirty and young, and clears {@code PTE_CONT}. */
     public static long wrprotect(long pte) {
+        // Setting RDONLY erases the hardware dirty state, so that state moves to the software bit.
         long readOnly = (pte & DBM) == 0 ? pte : (pte & ~DBM) | RDONLY | (isDirty(pte) ? DIRTY : 0);
         return readOnly & ~CONT;
     }
@@ -223,8 +227,12 @@ public final class PteCodec {
         return pte & ~AF;
     }
 
-    /** A present PTE, made young and dirty where another is. Keeps {@code PTE_CONT}. */
+    /**
+     * Returns the present PTE {@code pte}, made young if {@code other} is young, and dirty if {@code other} is dirty.
+     * Keeps {@code PTE_CONT}.
+     */
     public static long withFlagsOf(long pte, long other) {
+        // mkDirty() clears CONT, so put that bit back.
         long withDirty = isDirty(other) ? mkDirty(pte) | (pte & CONT) : pte;
         return withDirty | (other & AF);
     }
@@ -261,9 +269,10 @@ public final class PteCodec {
         return pte + ((long) frames << PFN_SHIFT);
     }
 
-    /** The PTE for the page at {@code index} in a PMD that is present, a migration entry or empty. */
+    /** The PTE for page number {@code index} of a PMD. The PMD may be present, a migration entry or empty. */
     public static long ofPmd(long pmd, int index) {
         if (isMigration(pmd)) {
+            // A migration entry keeps its PFN in the offset field.
             return pmd + ((long) index << OFFSET_SHIFT);
         }
         return pmd == NONE ? NONE : advance(pmd, index);
@@ -271,6 +280,7 @@ public final class PteCodec {
 
     /** The PTE without young, dirty and {@code PTE_CONT}, for comparison within a contpte block. */
     public static long common(long pte) {
+        // Setting RDONLY removes the hardware dirty state.
         return (withoutCont(pte) & ~(DIRTY | AF)) | RDONLY;
     }
 
@@ -299,6 +309,7 @@ public final class PteCodec {
         if (!isPresent(pte) || (pte & DBM) == 0) {
             return pte;
         }
+        // A writable PTE can be dirty in hardware (RDONLY clear), in software (DIRTY set) or in both. Use both.
         return isDirty(pte) ? (pte | DIRTY) & ~RDONLY : pte | RDONLY;
     }
 
@@ -309,7 +320,7 @@ public final class PteCodec {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT);
     }
 
-    /** The {@link #kind} bits, plus those that control tag access. */
+    /** The {@link #kind} bits, plus the bits that control tag access. */
     public static long exposure(long pte) {
         return pte & (VALID | PROT_NONE | SPECIAL | CONT | ATTR_MASK | USER);
     }
@@ -457,6 +468,7 @@ public final class PteCodec {
         if ((pte & ~PRESENT_FIELDS) != 0) {
             return "a present PTE has invalid bits set";
         }
+        // Only a PROT_NONE PTE may have FAULT_ON_ACCESS, and only a valid PTE may have CONT.
         long faultOnAccess = prot(pte) == Prot.NONE ? pte & FAULT_ON_ACCESS : 0;
         long reencoded =
                 withAccessFlagOf(present(pfn(pte), prot(pte), isTagged(pte), isDirty(pte)), pte) | faultOnAccess;

@@ -58,7 +58,7 @@ final class SparkCluster implements SearchCluster {
     private final int initialShards;
 
     private final int partitions;
-    /** Listens to Spark's events. After each job, its {@code check} throws if a task was refused. */
+    /** Remembers if a task has found that the design cannot be tested, even if Spark's retry of the task passes. */
     private final RefusedTasks refusedTasks = new RefusedTasks();
 
     /** @param directory a private checkpoint directory, deleted on close; or null */

@@ -24,10 +24,13 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * its users: the saves that were not restored yet.
  */
 public class Adi implements ArchHooks {
+    /** The number of descriptors in each address space. */
     private static final int DESCRIPTORS = 2;
+    /** The most pages that one descriptor covers. */
     private static final int SPAN = 2;
 
     private @MonotonicNonNull ArchEnv env;
+    /** The tag store of each address space. */
     private TagStore[] stores = new TagStore[0];
 
     @Override
@@ -39,7 +42,7 @@ public class Adi implements ArchHooks {
         }
     }
 
-    /** The kernel's 256 descriptors of 8 MiB, scaled down to two of two pages. */
+    /** An empty store. Linux has 256 descriptors that cover 8 MiB each. The model has two that cover two pages each. */
     private TagStore newStore() {
         return new TagStore(descriptors(), span(), env().geometry().tagBytes());
     }
@@ -160,20 +163,22 @@ public class Adi implements ArchHooks {
 
     /**
      * {@code adi_save_tags}: saves the tags and takes a reference on the address's descriptor. Returns false if no
-     * descriptor or memory is available. An injected allocation failure always applies, although Linux allocates only
-     * for a new descriptor.
+     * descriptor or memory is available. Linux allocates only for a new descriptor, but the model lets an injected
+     * allocation failure hit every save.
      */
     protected boolean save(int mm, @VpnNo int va, @PfnNo int pfn) {
         TagStore store = stores[mm];
         int existing = store.covering(va);
-        if (!env().allocTagBuffer() || (existing < 0 && !store.hasFree())) {
+        boolean needsDescriptor = existing < 0;
+        if (!env().allocTagBuffer() || (needsDescriptor && !store.hasFree())) {
             return false;
         }
-        int descriptor = existing < 0 ? store.claim(va, Ids.vpn(env().geometry().vas() - 1)) : existing;
+        @VpnNo int lastVa = Ids.vpn(env().geometry().vas() - 1);
+        int descriptor = needsDescriptor ? store.claim(va, lastVa) : existing;
         byte[] packed = new byte[env().geometry().tagBytes()];
         env().readTags(pfn, packed);
         store.put(descriptor, va, packed);
-        store.use(descriptor, 1);
+        store.addUser(descriptor);
         return true;
     }
 
@@ -190,8 +195,9 @@ public class Adi implements ArchHooks {
         int descriptor = store.covering(va);
         if (descriptor >= 0) {
             env().writeTags(pfn, store.get(descriptor, va));
+            // Zero the saved copy.
             store.put(descriptor, va, new byte[env().geometry().tagBytes()]);
-            store.use(descriptor, -1);
+            store.dropUser(descriptor);
         }
     }
 
@@ -209,6 +215,7 @@ public class Adi implements ArchHooks {
 
     @Override
     public boolean expectedTags(int mm, @VpnNo int va, @SlotNo int slot, byte[] tagsOut) {
+        // Tags are saved by address, so none can be found without an address space.
         int descriptor = mm < 0 ? -1 : stores[mm].covering(va);
         if (descriptor < 0) {
             return false;
@@ -218,7 +225,8 @@ public class Adi implements ArchHooks {
     }
 
     /**
-     * Reports descriptors with more users than swap and migration entries in their range: the excess is never dropped.
+     * Reports each descriptor that has more users than there are swap and migration entries in its range. Nothing will
+     * ever drop the extra users, so the descriptor has leaked.
      */
     @Override
     public void leakedTags(Consumer<String> report) {
@@ -227,7 +235,8 @@ public class Adi implements ArchHooks {
                 int nonPresent = 0;
                 for (int va = stores[mm].start(i); va <= stores[mm].end(i); va++) {
                     long pte = env().pte(mm, Ids.vpn(va));
-                    nonPresent += pte != PteCodec.NONE && !PteCodec.isMapped(pte) ? 1 : 0;
+                    boolean isSwapOrMigrationEntry = pte != PteCodec.NONE && !PteCodec.isMapped(pte);
+                    nonPresent += isSwapOrMigrationEntry ? 1 : 0;
                 }
                 if (stores[mm].users(i) > nonPresent) {
                     report.accept("descriptor " + i + " of mm " + mm + ": " + stores[mm].users(i) + " users for "

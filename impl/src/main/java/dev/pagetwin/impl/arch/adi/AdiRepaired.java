@@ -15,9 +15,10 @@ import java.util.function.Consumer;
  * has at most one user, so a lookup finds only tags that were saved.
  */
 public class AdiRepaired extends Adi {
+    /** The saved tags of shmem pages, by file offset. {@link #attach} replaces this empty store. */
     private FileStore file = new FileStore(0, 0);
 
-    /** One descriptor per virtual page, so that unmap never fails for lack of one. */
+    /** One descriptor per virtual page, so that unmap never runs out of descriptors. */
     @Override
     protected int descriptors() {
         return env().geometry().vas();
@@ -46,6 +47,7 @@ public class AdiRepaired extends Adi {
     }
 
     @Override
+    // Empty, because restoreOne() has already restored the tags, before the PTE was installed.
     public void doSwapPage(int mm, @VpnNo int va, long newPte, @SlotNo int slot, @PfnNo int pfn) {}
 
     /** Keeps tags already restored through another address space, since they may be newer. */
@@ -64,7 +66,7 @@ public class AdiRepaired extends Adi {
     private void drop(int mm, @VpnNo int va) {
         int descriptor = store(mm).covering(va);
         if (descriptor >= 0) {
-            store(mm).use(descriptor, -1);
+            store(mm).dropUser(descriptor);
         }
     }
 
@@ -97,14 +99,14 @@ public class AdiRepaired extends Adi {
     }
 
     /**
-     * Gives the address {@code to} a descriptor with a copy of the tags that are saved for {@code from}, if any are.
+     * If tags are saved for the address {@code from}, copies them into a new descriptor for the address {@code to}.
      */
     private void copySavedTags(int mm, @VpnNo int from, int toMm, @VpnNo int to) {
         int descriptor = store(mm).covering(from);
         if (descriptor >= 0) {
             int copy = store(toMm).claim(to, to);
             store(toMm).put(copy, to, store(mm).get(descriptor, from));
-            store(toMm).use(copy, 1);
+            store(toMm).addUser(copy);
         }
     }
 

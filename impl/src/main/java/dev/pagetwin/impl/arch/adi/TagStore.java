@@ -17,7 +17,9 @@ final class TagStore {
     /** The first page of each descriptor's range. */
     private final @VpnNo int[] start;
 
+    /** The last page of each descriptor's range. */
     private final @VpnNo int[] end;
+    /** For each descriptor, the number of saves that were not restored yet. */
     private final int[] users;
 
     /** For each descriptor, the packed tags of the pages of its range, one page after the other. */
@@ -72,8 +74,8 @@ final class TagStore {
     }
 
     /**
-     * Allocates a descriptor for a range that starts at {@code va} and ends before the next one in use. Requires
-     * {@link #hasFree}. Not modelled: Linux also extends a short range downwards.
+     * Allocates a descriptor for a range that starts at {@code va} and ends before the range of the next descriptor in
+     * use. Requires {@link #hasFree}. Not modelled: Linux also extends a short range downwards.
      */
     int claim(@VpnNo int va, @VpnNo int lastVa) {
         for (int i = 0; i < users.length; i++) {
@@ -81,6 +83,7 @@ final class TagStore {
                 start[i] = va;
                 end[i] = Ids.vpn(Math.min(lastVa, va + span - 1));
                 for (int other = 0; other < users.length; other++) {
+                    // Shorten the new range if another range begins inside it.
                     boolean inside = users[other] > 0 && start[other] > va && start[other] <= end[i];
                     if (inside) {
                         end[i] = Ids.vpn(start[other] - 1);
@@ -92,6 +95,15 @@ final class TagStore {
         throw new IllegalStateException("no descriptor is free");
     }
 
+    void addUser(int descriptor) {
+        use(descriptor, 1);
+    }
+    
+    /** Drops a user. The last user frees the descriptor and its saved tags. */
+    void dropUser(int descriptor) {
+        use(descriptor, -1);
+    }
+    
     /** Adds 1 or -1 to the saturating user count. At zero, frees the range's saved tags. */
     void use(int descriptor, int delta) {
         users[descriptor] = Math.min(users[descriptor] + delta, Byte.MAX_VALUE);
@@ -112,8 +124,8 @@ final class TagStore {
     }
 
     /**
-     * The number of longs that {@link #save} writes: for each descriptor its start, end and users, and one per tag
-     * byte.
+     * The number of longs that {@link #save} writes: for each descriptor, three longs for its start, end and users, and
+     * one long for each tag byte.
      */
     int words() {
         return users.length * (3 + tags[0].length);

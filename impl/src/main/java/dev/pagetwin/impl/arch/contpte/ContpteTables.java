@@ -16,14 +16,16 @@ import java.util.function.BooleanSupplier;
  * arm64's contpte layer, which core mm does not see. A <em>block</em> is an aligned group of {@code CONT_PTES} PTEs. If
  * a block maps consecutive, aligned pages of one folio with equal attributes, the layer <em>folds</em> it: it sets
  * {@code PTE_CONT} in all its PTEs, so that one TLB entry can cover them. Before a part of a block changes, the layer
- * <em>unfolds</em> it, and clears the bit in all.
+ * <em>unfolds</em> it, which clears the bit in all its PTEs.
  *
- * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so reads <em>gather</em> them from all. In
- * this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
+ * <p>Hardware may set the young and dirty bits in any PTE of a folded block, so a read <em>gathers</em> these bits from
+ * all PTEs of the block. In this class a <em>word</em> is a raw PTE as it is stored, without gathered bits.
+ * {@code flushed} reports a TLB flush to the checker, and {@link PteCodec#advance} returns the PTE for a page that lies
+ * a given number of frames further on.
  *
  * <p>Each accessor includes the TLB flush that its caller in core mm would do for the requested PTEs. Any wider flush
- * belongs to the contpte layer. The small protected methods exist so that a seeded bug or a variant can override one
- * decision.
+ * belongs to the contpte layer. The small protected methods exist so that a seeded bug (a deliberate bug that tests the
+ * checker) or a variant can override one decision.
  */
 public class ContpteTables extends PageTables {
     /**
@@ -47,6 +49,11 @@ public class ContpteTables extends PageTables {
 
     // ---- blocks
 
+    /** The position of an address or a PFN within its aligned block. */
+    private int offsetInBlock(int number) {
+        return number & (block - 1);
+    }
+    
     /** The address of the first PTE in the block of {@code va}. */
     protected final int first(int va) {
         return va & ~(block - 1);
@@ -69,12 +76,15 @@ public class ContpteTables extends PageTables {
     }
 
     protected boolean isLastOfBlock(int va) {
-        return block > 1 && (va & (block - 1)) == block - 1;
+        return block > 1 && offsetInBlock(va) == block - 1;
     }
 
-    /** Whether the block ending with this PTE would start at an aligned PFN. */
+    /**
+     * Whether the block ending with this PTE would start at an aligned PFN. A PTE that is not present passes, and
+     * {@link #isFoldable} rejects it.
+     */
     protected boolean isLastFrame(long pte) {
-        return !PteCodec.isPresent(pte) || (PteCodec.pfn(pte) & (block - 1)) == block - 1;
+        return !PteCodec.isPresent(pte) || offsetInBlock(PteCodec.pfn(pte)) == block - 1;
     }
 
     /** Whether the PTE validly maps a page other than the zero page, and is not folded yet. */
@@ -93,6 +103,7 @@ public class ContpteTables extends PageTables {
     /** Whether all PTEs of the block map consecutive PFNs and match, ignoring young, dirty and {@code PTE_CONT}. */
     protected boolean isUniform(int mm, int va, long pte) {
         for (int i = 0; i < block; i++) {
+            // va is the last address of the block, so walk backwards.
             if (!matches(word(mm, va - i), PteCodec.advance(pte, -i))) {
                 return false;
             }
@@ -147,7 +158,7 @@ public class ContpteTables extends PageTables {
         arch.setPte(mm, Ids.vpn(va), pte);
     }
 
-    /** Clears the contpte block. Returns {@code pte}, young or dirty if any PTE was when it was cleared. */
+    /** Clears the contpte block. Returns {@code pte} plus the young and dirty bits of all the cleared PTEs. */
     protected long clearBlock(int mm, int first, long pte) {
         long gathered = pte;
         for (int i = first; i < first + block; i++) {
@@ -217,6 +228,7 @@ public class ContpteTables extends PageTables {
     public void set(int mm, @VpnNo int va, long pte) {
         tryUnfold(mm, va);
         long word = stripped(pte);
+        // Break-before-make: clear and flush the old PTE first, if this change requires it.
         breakFor(mm, va, word);
         write(mm, va, word);
         tryFold(mm, va, word);
@@ -294,7 +306,8 @@ public class ContpteTables extends PageTables {
     // ---- several PTEs
 
     /**
-     * Writes the blocks that the range covers wholly as folded, and the PTEs before and after them as they are.
+     * Writes the PTEs of a range. Blocks that lie wholly inside the range are written folded, if they qualify. The PTEs
+     * before and after these blocks are written without {@code PTE_CONT}.
      *
      * @throws RepError if a PTE of the range is populated
      */
@@ -309,7 +322,7 @@ public class ContpteTables extends PageTables {
         }
         long word = PteCodec.withoutCont(pte);
         // Folding needs the address and the PFN to have the same offset in a block.
-        boolean alignedAlike = ((va - PteCodec.pfn(pte)) & (block - 1)) == 0;
+        boolean alignedAlike = offsetInBlock(va - PteCodec.pfn(pte)) == 0;
         boolean folds = block > 1 && alignedAlike && isFoldable(word);
         int end = va + count;
         // The folded part is the range, shrunk to block boundaries at both ends. It may be empty.
@@ -339,7 +352,8 @@ public class ContpteTables extends PageTables {
 
     /** {@code contpte_try_unfold_partial}: unfolds partly covered blocks at both ends of the range. */
     protected void unfoldEnds(int mm, int va, int count) {
-        if (first(va) != va) {
+        boolean startsInsideBlock = first(va) != va;
+        if (startsInsideBlock) {
             tryUnfold(mm, va);
         }
         unfoldLast(mm, va, count);
@@ -347,7 +361,8 @@ public class ContpteTables extends PageTables {
 
     /** Unfolds the block in which the range ends, unless the range reaches the end of that block. */
     protected void unfoldLast(int mm, int va, int count) {
-        if (first(va + count) != va + count) {
+        boolean endsInsideBlock = first(va + count) != va + count;
+        if (endsInsideBlock) {
             tryUnfold(mm, va + count - 1);
         }
     }
@@ -401,23 +416,24 @@ public class ContpteTables extends PageTables {
 
     /**
      * Runs a design's {@code clear_flush_young_ptes}, and checks its answer to whether the PTEs were young. Linux's
-     * reclaim acts on that answer, but the model does not, so a wrong one would otherwise go unnoticed.
+     * reclaim acts on that answer, but the model does not, so a wrong answer would otherwise go unnoticed.
      *
-     * <p>The answer must be true if one of the PTEs was young. It may be true if another PTE of their blocks was, or if
-     * another CPU races with the step.
+     * <p>The answer must be true if one of the PTEs was young. It may also be true if another PTE in the same folded
+     * blocks was young, or if another CPU races with the step.
      *
      * @throws WrongYoungBit if the answer is wrong
      */
     protected final void checkingYoung(int mm, int va, int count, BooleanSupplier clearYoung) {
         int last = va + count - 1;
-        // The range, widened to whole folded blocks. Reads words() directly, so as to give a racing CPU no turn.
+        // The range, widened to whole folded blocks. This reads words() directly, because each call of word() would
+        // give a racing CPU a chance to run.
         int from = PteCodec.isCont(words()[at(mm, va)]) ? first(va) : va;
         int to = PteCodec.isCont(words()[at(mm, last)]) ? first(last) + block : last + 1;
         boolean mustBeYoung = hasYoungWord(mm, va, last + 1);
         boolean mayBeYoung = isRacing() || hasYoungWord(mm, from, to);
         int youngWritesBefore = racedYoungWrites();
         boolean answer = clearYoung.getAsBoolean();
-        // Hardware may have made a PTE young just before it was aged.
+        // A racing CPU may have made a PTE young just before the design made it old. The answer must then be true.
         boolean clearedRacingYoung = racedYoungWrites() > youngWritesBefore && !hasYoungWord(mm, from, to);
         boolean isWrongYes = answer && !mayBeYoung;
         boolean isWrongNo = !answer && (mustBeYoung || clearedRacingYoung);
@@ -444,7 +460,8 @@ public class ContpteTables extends PageTables {
     public String malformed(int mm) {
         for (int va = 0; va < vas(); va++) {
             long word = word(mm, va);
-            if (!PteCodec.isValid(word) && PteCodec.withoutCont(word) != word) {
+            boolean hasContBit = PteCodec.withoutCont(word) != word;
+            if (!PteCodec.isValid(word) && hasContBit) {
                 return "va " + va + ": I5: PTE_CONT in an invalid PTE";
             }
             if (PteCodec.isCont(word)) {
@@ -468,6 +485,7 @@ public class ContpteTables extends PageTables {
             if (!PteCodec.isCont(pagePte)) {
                 return "I1: PTE_CONT in only part of a contpte block";
             }
+            // With consecutive PFNs, the difference of PFN and address is the same throughout the block.
             if (PteCodec.pfn(pagePte) - i != PteCodec.pfn(word) - va) {
                 return "I2: contpte block has non-consecutive PFNs";
             }
@@ -476,7 +494,7 @@ public class ContpteTables extends PageTables {
             }
         }
         int start = PteCodec.pfn(word) - (va - first);
-        if ((start & (block - 1)) != 0) {
+        if (offsetInBlock(start) != 0) {
             return "I2: contpte block starts at an unaligned PFN";
         }
         @PfnNo int head = frames.head(Ids.pfn(start));

@@ -13,7 +13,8 @@ import java.util.Objects;
 /**
  * Page tables that forward each PTE accessor to a design's {@link PageTableHooks}, and then do the TLB flush that core
  * mm would do. The design reads and writes raw PTEs through the {@link PageTableEnv} from {@link #newEnv}. Hardware
- * updates and the checks of well-formed blocks are inherited from the reference.
+ * updates and the checks of well-formed blocks are inherited from the reference. A <em>design</em> is a user's own
+ * implementation of contpte, and {@code flushed} reports a TLB flush to the checker.
  */
 public final class HookedPageTables extends ContpteTables {
     private final PageTableHooks design;
@@ -43,6 +44,7 @@ public final class HookedPageTables extends ContpteTables {
 
     @Override
     public long getAndClear(int mm, @VpnNo int va) {
+        // The design's getAndClear() takes only present PTEs. Any other entry is simply overwritten.
         long pte = words()[at(mm, va)];
         if (PteCodec.isMapped(pte)) {
             pte = design.getAndClear(mm, va);
@@ -55,6 +57,7 @@ public final class HookedPageTables extends ContpteTables {
 
     @Override
     public void set(int mm, @VpnNo int va, long pte) {
+        // The design's set() must not overwrite a present PTE, so clear that first.
         if (PteCodec.isMapped(words()[at(mm, va)])) {
             getAndClear(mm, va);
         }
@@ -95,7 +98,8 @@ public final class HookedPageTables extends ContpteTables {
 
     @Override
     public void clearYoungDirtyAll(int mm, @VpnNo int va, int count, int flags) {
-        if (design.clearYoungDirtyAll(mm, va, count, hasFlag(flags, DIRTY))) {
+        boolean isHandledByDesign = design.clearYoungDirtyAll(mm, va, count, hasFlag(flags, DIRTY));
+        if (isHandledByDesign) {
             flushed(mm, va, count);
         } else {
             super.clearYoungDirtyAll(mm, va, count, flags);

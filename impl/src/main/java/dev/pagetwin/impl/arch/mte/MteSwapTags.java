@@ -21,10 +21,11 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * kept after a restore, and freed with the slot. Nothing is saved for a page without {@code PG_mte_tagged}.
  *
  * <p>This is the reference design. It keeps the tags in a {@link SavedTagStore}, and its subclasses choose another
- * store or change one action. {@code Guarantee.By} marks the methods on whose behaviour the bulk operations rely.
+ * store or change one action. {@code Guarantee.By} marks the methods that the bulk operations (whole system calls over
+ * many pages) may skip as a shortcut.
  */
 public class MteSwapTags extends Mte implements UntaggedSlots {
-    /** A key has the swap type in the bits from here up, and the swap offset below. */
+    /** A key identifies a slot. It has the swap type (the device) in bits 58 to 63, and the swap offset below. */
     private static final int TYPE_SHIFT = 58;
 
     private static final long[] NOTHING = {};
@@ -33,10 +34,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     private @MonotonicNonNull SavedTagStore tagStore;
 
     /** Scratch buffer for restore, which must not allocate. */
-    private byte[] found = new byte[0];
+    private byte[] restoreBuffer = new byte[0];
 
     /** Scratch buffer for the tags that are being saved. */
-    private byte[] saving = new byte[0];
+    private byte[] saveBuffer = new byte[0];
 
     /** Slots with saved tags per swap type, so that swapoff can usually skip its scan. */
     private final int[] countByDevice = new int[1 << (Long.SIZE - TYPE_SHIFT)];
@@ -59,8 +60,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         SavedTagStore created = tagStore;
         if (created == null) {
             created = maker.apply(env().geometry().tagBytes());
-            found = new byte[env().geometry().tagBytes()];
-            saving = new byte[env().geometry().tagBytes()];
+            restoreBuffer = new byte[env().geometry().tagBytes()];
+            saveBuffer = new byte[env().geometry().tagBytes()];
             tagStore = created;
         }
         return created;
@@ -71,6 +72,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Override
     @Guarantee.By(Guarantee.SAVE_SKIPS_UNTAGGED)
     public boolean prepareToSwap(@PfnNo int pfn, @SlotNo int slot) {
+        // An untagged page has nothing to save, which counts as success.
         return !env().tagged(pfn) || save(pfn, slot);
     }
 
@@ -81,8 +83,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         }
         // Makes sure that the scratch buffer exists.
         tagStore();
-        env().readTags(pfn, saving);
-        return store(slot, saving);
+        env().readTags(pfn, saveBuffer);
+        return store(slot, saveBuffer);
     }
 
     /** Handles an allocation failure: stores nothing and keeps the slot's older saved tags. */
@@ -104,9 +106,13 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     /** Adds the store's change in size to the count of the key's swap device. */
     private void updateDeviceCount(long key, int sizeBefore) {
-        countByDevice[(int) (key >>> TYPE_SHIFT)] += tagStore().size() - sizeBefore;
+        countByDevice[deviceOf(key)] += tagStore().size() - sizeBefore;
     }
 
+    private static int deviceOf(long key) {
+        return (int) (key >>> TYPE_SHIFT);
+    }
+    
     /** The slot's {@code swp_entry_t}, which is unique across swap devices. */
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     protected long key(@SlotNo int slot) {
@@ -114,9 +120,12 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
                 | env().geometry().offsetOnDevice(slot);
     }
 
-    /** The slot's saved tags, or null. The next call reuses the buffer. May sleep if the store is file-backed. */
+    /**
+     * The slot's saved tags, or null. The next call overwrites the returned array. May sleep if the store is
+     * file-backed.
+     */
     protected final byte @Nullable [] savedTags(@SlotNo int slot) {
-        return tagStore().read(key(slot), found) ? found : null;
+        return tagStore().read(key(slot), restoreBuffer) ? restoreBuffer : null;
     }
 
     /** Frees the slot's saved tags, if any. */
@@ -132,11 +141,14 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
         tagStore().stage(key(slot));
     }
 
-    /** Releases the prefetched tags of slots without {@code SWAP_HAS_CACHE}. Returns the number that remain. */
+    /**
+     * Releases the prefetched tags of slots without {@code SWAP_HAS_CACHE}. Returns the number of slots whose tags stay
+     * prefetched.
+     */
     protected final int unstage() {
         return tagStore().unstage(key -> {
-            int device = (int) (key >>> TYPE_SHIFT);
-            return env().slotHasCache(Ids.slot(env().geometry().firstSlot(device) + (int) key));
+            int offset = (int) key;
+            return env().slotHasCache(Ids.slot(env().geometry().firstSlot(deviceOf(key)) + offset));
         });
     }
 
@@ -145,8 +157,8 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Override
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
-        if (tagStore().get(key(slot), found)) {
-            restore(slot, pfn, found);
+        if (tagStore().get(key(slot), restoreBuffer)) {
+            restore(slot, pfn, restoreBuffer);
         }
     }
 
@@ -163,7 +175,10 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
 
     // ---- invalidate
 
-    /** Stops at the end of the swap device, since keys are not consecutive across devices. */
+    /**
+     * Counts the consecutive slots without saved tags, from {@code slot} on. Stops at the end of the swap device, since
+     * keys are not consecutive across devices.
+     */
     @Override
     @Guarantee.By(Guarantee.KNOWS_UNTAGGED_SLOTS)
     public int untaggedSlots(@SlotNo int slot) {
@@ -181,7 +196,9 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
     @Override
     public void swapInvalidateArea(int type) {
         int first = env().geometry().firstSlot(type);
-        int device = (int) (key(Ids.slot(first)) >>> TYPE_SHIFT);
+        // Derive the device from a key, as countByDevice does, since a subclass may override key().
+        int device = deviceOf(key(Ids.slot(first)));
+        // Stop as soon as the device has no saved tags left.
         for (int i = 0; i < env().geometry().slotsPerDevice() && countByDevice[device] > 0; i++) {
             erase(Ids.slot(first + i));
         }
@@ -257,7 +274,7 @@ public class MteSwapTags extends Mte implements UntaggedSlots {
             Arrays.fill(countByDevice, 0);
         }
         for (int at = 0; at < saved.length; at += 1 + words) {
-            byte[] tags = saving;
+            byte[] tags = saveBuffer;
             for (int i = 0; i < tags.length; i++) {
                 tags[i] = (byte) (saved[at + 1 + i / Long.BYTES] >>> shiftInWord(i));
             }

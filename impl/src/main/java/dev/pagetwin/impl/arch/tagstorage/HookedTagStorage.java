@@ -20,14 +20,18 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * test. {@link TagStorage} explains blocks and their users. To <em>clean</em> a block is to discard its cached data.
  *
  * <p>The design takes and releases blocks through the
- * {@link TagStorageEnv} from {@link #newEnv}, and {@link #taken} records which it holds. The superclass still counts
- * the pages with tags in each block. Those counts say which blocks the design must hold, and which it has leaked.
+ * {@link TagStorageEnv} from {@link #newEnv}, and {@link #taken} records which blocks it holds. The superclass still
+ * counts the pages with tags in each block. Those counts say which blocks the design must hold, and which blocks it has
+ * leaked.
  */
 public final class HookedTagStorage extends TagStorage {
     private final Geometry geometry;
     private final TagStorageHooks design;
 
-    /** Whether the design overrides {@link TagStorageHooks#reclaim}, and so may keep idle blocks until it is asked. */
+    /**
+     * Whether the design overrides {@link TagStorageHooks#reclaim}, and so may keep blocks without tags until it is
+     * asked to give them back.
+     */
     private final boolean hasReclaimHook;
 
     /** 1 at the first frame of each block that the design has taken. */
@@ -48,6 +52,10 @@ public final class HookedTagStorage extends TagStorage {
         this.taken = new byte[geometry.frames()];
     }
 
+    private boolean isTaken(int block) {
+        return taken[block] != 0;
+    }
+    
     /** The services for the design. */
     public TagStorageEnv newEnv() {
         return new Env();
@@ -70,7 +78,8 @@ public final class HookedTagStorage extends TagStorage {
     @Override
     protected void setReserved(@PfnNo int head, int pages) {
         design.reserve(head, pages);
-        // No tag is written before the hook returns, so it may clean a block before or after it takes it.
+        // Report the blocks only now, after the hook has returned. No tag is written before then, so the design may
+        // clean a block either before or after taking it. The lambda returns true to go on to the next block.
         visit(head, pages, (block, addedUsers) -> {
             reportReserved(block);
             return true;
@@ -88,18 +97,19 @@ public final class HookedTagStorage extends TagStorage {
 
     @Override
     public void beforeAllocation(@PfnNo int frame) {
-        if (isStorage(frame) && taken[blockAround(frame)] != 0) {
+        if (isStorage(frame) && isTaken(blockAround(frame))) {
             design.reclaim(blockAround(frame));
         }
     }
 
     @Override
     public void reclaimIdleBlocks(Consumer<String> report) {
+        // A design without the reclaim hook cannot be asked.
         for (int frame = 0; hasReclaimHook && frame < taken.length; frame++) {
             int block = Ids.pfn(frame);
-            if (taken[block] != 0 && super.users(block) == 0) {
+            if (isTaken(block) && super.users(block) == 0) {
                 design.reclaim(block);
-                if (taken[block] != 0) {
+                if (isTaken(block)) {
                     report.accept("block p" + block + ", which reclaim does not release");
                 }
             }
@@ -120,7 +130,7 @@ public final class HookedTagStorage extends TagStorage {
     /** A block that the design does not hold stores the tags of no page. */
     @Override
     public int users(@PfnNo int block) {
-        return taken[block] == 0 ? 0 : super.users(block);
+        return isTaken(block) ? super.users(block) : 0;
     }
 
     @Override
@@ -128,11 +138,11 @@ public final class HookedTagStorage extends TagStorage {
         super.leakedTags(report);
         for (int block = 0; block < taken.length; block++) {
             // A design with the reclaim hook has leaked a block that it still holds after data has moved in.
-            // One without the hook has leaked any block without users, since nothing will ask for it.
+            // A design without the hook has leaked any block without users, since nothing will ask for it.
             boolean lost = hasReclaimHook
                     ? isStorage(Ids.pfn(block)) && !empty(Ids.pfn(block))
                     : isDynamic() && super.users(Ids.pfn(block)) == 0;
-            if (taken[block] != 0 && lost) {
+            if (isTaken(block) && lost) {
                 report.accept("block p" + block + ", which holds no tags and is not released");
             }
         }
@@ -176,7 +186,7 @@ public final class HookedTagStorage extends TagStorage {
         @Override
         public void takeBlock(@PfnNo int block) {
             checkBlock(block);
-            if (taken[block] != 0 || !empty(block)) {
+            if (isTaken(block) || !empty(block)) {
                 throw new IllegalStateException(
                         "takes block p" + block + (empty(block) ? " twice" : ", which holds data"));
             }
@@ -190,7 +200,7 @@ public final class HookedTagStorage extends TagStorage {
         @Override
         public void releaseBlock(@PfnNo int block) {
             checkBlock(block);
-            if (taken[block] == 0) {
+            if (!isTaken(block)) {
                 throw new IllegalStateException("releases block p" + block + ", which is not taken");
             }
             taken[block] = 0;

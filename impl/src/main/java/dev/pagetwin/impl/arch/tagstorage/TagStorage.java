@@ -15,8 +15,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
 
 /**
- * Dynamic tag storage: the kernel lends the memory in which hardware keeps MTE tags to the page allocator while no tags
- * are in it. A {@link TagRegion} pairs a range of data pages with the frames that store their tags.
+ * Dynamic tag storage: hardware keeps MTE tags in a special part of memory, and the kernel lends that memory to the
+ * page allocator while no tags are in it. A {@link TagRegion} pairs a range of data pages with the frames that store
+ * their tags.
  *
  * <p>The frames that can hold tags are grouped in <em>blocks</em>, each of which stores the tags of a
  * fixed range of data pages. A block that holds no tags may be allocated for ordinary data. A block is identified by
@@ -36,7 +37,8 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntObjectHashMap;
  *   <tr><th>state</th><th>users</th><th>claimed</th><th>frames</th><th>leaves by</th></tr>
  *   <tr><td>data, free</td><td>0</td><td>no</td><td>free</td><td>allocation, {@link #claim}, {@link #take}</td></tr>
  *   <tr><td>data, used</td><td>0</td><td>no</td><td>some allocated</td><td>free, {@link #claim}</td></tr>
- *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, and no new ones</td><td>{@link #take}, {@link #abort}</td></tr>
+ *   <tr><td>claimed</td><td>0</td><td>yes</td><td>any, but no new allocations</td><td>{@link #take},
+ *   {@link #abort}</td></tr>
  *   <tr><td>tags</td><td>1 or more</td><td>either</td><td>free</td><td>{@link #free} of the last user</td></tr>
  * </table>
  *
@@ -284,19 +286,19 @@ public class TagStorage {
     }
 
     /**
-     * The folio's tag storage block that follows {@code after}, or its first if that is {@link Ids#NO_PFN}. Returns
-     * {@link Ids#NO_PFN} after the last.
+     * Iterates over the folio's tag storage blocks: returns the block that follows the block {@code after}. Pass
+     * {@link Ids#NO_PFN} to get the first block. Returns {@link Ids#NO_PFN} if no block follows.
      */
     public @PfnNo int nextBlock(@PfnNo int pfn, @PfnNo int after) {
         // These are arrays so that the lambda can assign to them.
         int[] found = {Ids.NO_PFN};
-        boolean[] passed = {after == Ids.NO_PFN};
+        boolean[] isPastAfter = {after == Ids.NO_PFN};
         visit(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> {
-            if (passed[0]) {
+            if (isPastAfter[0]) {
                 found[0] = block;
                 return false;
             }
-            passed[0] = block == after;
+            isPastAfter[0] = block == after;
             return true;
         });
         return Ids.pfn(found[0]);
@@ -321,7 +323,9 @@ public class TagStorage {
         forEachBlock(frames.head(pfn), frames.pages(pfn), (block, addedUsers) -> setClaimed(block, false));
     }
 
-    /** Adds references to a tag storage block, invalidating its data cache lines before the first. */
+    /**
+     * Adds users to a tag storage block. Before the block gets its first user, its data cache lines are invalidated.
+     */
     protected void take(@PfnNo int block, int addedUsers) {
         if (users[block] == 0) {
             switchToTags(block);
@@ -349,8 +353,9 @@ public class TagStorage {
     public void beforeAllocation(@PfnNo int frame) {}
 
     /**
-     * Asks a design to give back each block that holds no tags, and reports those that it keeps. Does nothing here,
-     * since this class releases a block with its last user.
+     * Asks a design to give back each block that holds no tags, and reports the blocks that the design keeps. A design
+     * is a user's own mechanism that is under test. Does nothing here, since this class releases a block with its last
+     * user.
      */
     public void reclaimIdleBlocks(Consumer<String> report) {}
 
@@ -395,7 +400,7 @@ public class TagStorage {
         return frames.reserved(head);
     }
 
-    /** Drops references to a block, which goes back to the page allocator after the last. */
+    /** Removes users from a block. When its last user is gone, the block goes back to the page allocator. */
     protected void release(@PfnNo int block, int removedUsers) {
         users[block] -= removedUsers;
         if (users[block] == 0) {
@@ -507,8 +512,10 @@ public class TagStorage {
         out.put(users);
         out.put(claimed);
         if (users.length == 0) {
+            // The machine has no dynamic tag storage.
             return;
         }
+        // One entry for each frame: a byte that is 1 if the frame has parked tags, and then those tags.
         byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];
         parked.forEachKeyValue((pfn, packed) -> {
             int at = pfn * (1 + tagBytes);
@@ -522,6 +529,7 @@ public class TagStorage {
         in.get(users);
         in.get(claimed);
         if (users.length == 0) {
+            // The machine has no dynamic tag storage.
             return;
         }
         byte[] parkedBytes = new byte[users.length * (1 + tagBytes)];

@@ -12,8 +12,8 @@ import java.util.Arrays;
  *       size class, and bits 8 and up the object's number.
  * </ul>
  *
- * <p>Tags that do not compress into a smaller class are stored raw, in a last class of their own. So the cost never
- * exceeds the raw tags plus the long.
+ * <p>If no size class smaller than the raw tags can hold the encoding, the raw tags are stored instead, in an extra
+ * size class. So the cost never exceeds the raw tags plus the long.
  */
 public final class CompressedTagStore implements SavedTagStore {
     /** The object sizes of the slab size classes, in bytes. */
@@ -59,7 +59,8 @@ public final class CompressedTagStore implements SavedTagStore {
     public boolean put(long key, byte[] packed) {
         int bits = runs.measure(packed);
         long value = bits <= INLINE_BITS ? storeInline() : storeInSlab(packed, bits);
-        release(index.put(key, value));
+        long oldValue = index.put(key, value);
+        release(oldValue);
         return true;
     }
 
@@ -72,6 +73,7 @@ public final class CompressedTagStore implements SavedTagStore {
     /** Stores the tags that were just measured, at {@code bits} bits, in a slab object. Returns the index value. */
     private long storeInSlab(byte[] packed, int bits) {
         int size = (bits + Byte.SIZE - 1) / Byte.SIZE;
+        // Find the smallest class that fits. If none does, sizeClass ends at classes.length, which means "raw".
         int sizeClass = 0;
         while (sizeClass < classes.length && classes[sizeClass].objectBytes() < size) {
             sizeClass++;
@@ -95,7 +97,8 @@ public final class CompressedTagStore implements SavedTagStore {
     }
 
     private Slab slabOf(long value) {
-        return slab((int) (value >>> KIND_BITS) & SIZE_CLASS_MASK);
+        int sizeClass = (int) (value >>> KIND_BITS) & SIZE_CLASS_MASK;
+        return slab(sizeClass);
     }
 
     private static int objectOf(long value) {
@@ -119,7 +122,8 @@ public final class CompressedTagStore implements SavedTagStore {
     @Override
     public boolean get(long key, byte[] packedOut) {
         long value = index.get(key);
-        if (value == 0) {
+        boolean isAbsent = value == 0;
+        if (isAbsent) {
             return false;
         }
         if ((value & KIND_MASK) == INLINE) {

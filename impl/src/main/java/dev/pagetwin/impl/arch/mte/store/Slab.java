@@ -7,9 +7,9 @@ import java.util.Arrays;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * A slab allocator for objects of one size. An object is a number, and its bytes are at {@link #at} in {@link #chunk},
- * a byte array of at most 8 KiB unless one object is larger. The LIFO free list is linked through the first four bytes
- * of each free object. Only {@link #clear} releases chunks.
+ * A slab allocator for objects of one size. An object is identified by a number. Its bytes lie in the array
+ * {@link #chunk}, from the offset {@link #at}. A chunk has at most 8 KiB, unless a single object is larger. The LIFO
+ * free list is linked through the first four bytes of each free object. Only {@link #clear} releases chunks.
  */
 final class Slab {
     private static final int CHUNK_BYTES = 8192;
@@ -22,23 +22,24 @@ final class Slab {
     private final int stride;
 
     /** log2 of the number of objects per chunk. */
-    private final int shift;
+    private final int objectsPerChunkLog2;
 
     private byte[] @Nullable [] chunks = new byte[0][];
 
     /** The number of chunks that are allocated. */
-    private int held;
+    private int chunkCount;
 
     /** The first object of the free list, or {@link #NONE}. */
     private int free = NONE;
 
     /** The lowest object that was never handed out. */
-    private int fresh;
+    private int firstUnused;
 
     Slab(int objectBytes) {
         this.objectBytes = objectBytes;
         this.stride = Math.max(objectBytes, Integer.BYTES);
-        this.shift = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / stride));
+        // The number of objects that fit in a chunk, rounded down to a power of two.
+        this.objectsPerChunkLog2 = 31 - Integer.numberOfLeadingZeros(Math.max(1, CHUNK_BYTES / stride));
     }
 
     /** Allocates an object and returns its number. */
@@ -48,10 +49,11 @@ final class Slab {
             free = nextFree(object);
             return object;
         }
-        if (fresh == held << shift) {
+        int capacity = chunkCount << objectsPerChunkLog2;
+        if (firstUnused == capacity) {
             grow();
         }
-        return fresh++;
+        return firstUnused++;
     }
 
     private int nextFree(int object) {
@@ -59,10 +61,11 @@ final class Slab {
     }
 
     private void grow() {
-        if (held == chunks.length) {
-            chunks = Arrays.copyOf(chunks, Math.max(4, held + (held >> 1)));
+        if (chunkCount == chunks.length) {
+            // Grow the table of chunks by half.
+            chunks = Arrays.copyOf(chunks, Math.max(4, chunkCount + (chunkCount >> 1)));
         }
-        chunks[held++] = new byte[stride << shift];
+        chunks[chunkCount++] = new byte[stride << objectsPerChunkLog2];
     }
 
     /** Frees an object. */
@@ -73,7 +76,7 @@ final class Slab {
 
     /** The chunk that contains the object. */
     byte[] chunk(int object) {
-        byte[] chunk = chunks[object >>> shift];
+        byte[] chunk = chunks[object >>> objectsPerChunkLog2];
         if (chunk == null) {
             throw new IllegalStateException("slab object " + object + " was never allocated");
         }
@@ -82,7 +85,8 @@ final class Slab {
 
     /** The object's byte offset in its chunk. */
     int at(int object) {
-        return (object & ((1 << shift) - 1)) * stride;
+        int indexInChunk = object & ((1 << objectsPerChunkLog2) - 1);
+        return indexInChunk * stride;
     }
 
     int objectBytes() {
@@ -91,15 +95,18 @@ final class Slab {
 
     void clear() {
         chunks = new byte[0][];
-        held = 0;
+        chunkCount = 0;
         free = NONE;
-        fresh = 0;
+        firstUnused = 0;
     }
 
-    /** The number of objects that were handed out and are not on the free list. A corrupt list ends the walk. */
+    /**
+     * The number of objects that were handed out and are not on the free list. The walk along the list stops at an
+     * invalid link or after too many links, so that a corrupt list cannot hang it.
+     */
     int allocated() {
-        int count = fresh;
-        for (int object = free; object >= 0 && object < fresh && count >= 0; object = nextFree(object)) {
+        int count = firstUnused;
+        for (int object = free; object >= 0 && object < firstUnused && count >= 0; object = nextFree(object)) {
             count--;
         }
         return count;

@@ -5,7 +5,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A sparse map from a swap entry (the <em>key</em>) to a long, with default 0. As in an XArray, 64 adjacent keys share
- * a <em>node</em>, an array of their values. So a value costs from about 8 bytes in a full node to 540 alone.
+ * a <em>node</em>, an array of their values. So a value costs about 8 bytes if its node is full, and 540 bytes if it is
+ * alone in its node.
  *
  * <p>From its high bits to its low, a key gives the swap device, the node's number on that device, and the position in
  * the node. Each device has a table of nodes, which grows by 12 bytes for 64 slots. Beside each node is a bitmap of the
@@ -35,6 +36,7 @@ final class SlotIndex {
         private long[] @Nullable [] nodes = new long[INITIAL_NODES][];
 
         void grow(int number) {
+            // The smallest power of two above this node number.
             int length = Integer.highestOneBit(number) << 1;
             present = Arrays.copyOf(present, length);
             nodes = Arrays.copyOf(nodes, length);
@@ -71,18 +73,19 @@ final class SlotIndex {
         return node == null ? 0 : node[position(key)];
     }
 
-    /** The number of consecutive absent keys from {@code key}, within its node. */
+    /** Counts the consecutive absent keys, starting at {@code key} and stopping at the end of its node. */
     int absent(long key) {
         int number = nodeNumber(key);
         Table table = tables[device(key)];
         if (table == null || number >= table.present.length) {
             return NODE_SIZE - position(key);
         }
+        // Shift the bit of this key to position 0. Each trailing zero is then an absent key.
         long present = table.present[number] >>> position(key);
         return Math.min(NODE_SIZE - position(key), Long.numberOfTrailingZeros(present));
     }
 
-    /** Stores a non-zero value and returns the previous one. */
+    /** Stores a non-zero value and returns the previous value, or 0 if the key was absent. */
     long put(long key, long value) {
         Table table = tableOrCreate(device(key));
         int number = nodeNumber(key);

@@ -19,9 +19,9 @@ import org.eclipse.collections.impl.set.mutable.primitive.LongHashSet;
  * two bits, is one of:
  *
  * <ul>
- *   <li>{@link #MEMORY}: only in the inner store. The position is that in the queue of records to spill.
- *   <li>{@link #FILE}: only in the file. The position is that in the file.
- *   <li>{@link #STAGED}: in the file, at the position, and also in the inner store.
+ *   <li>{@link #MEMORY}: only in the inner store. The position is the record's place in the queue of records to spill.
+ *   <li>{@link #FILE}: only in the file. The position is the record's place in the file.
+ *   <li>{@link #STAGED}: in the file and also in the inner store. The position is the record's place in the file.
  * </ul>
  */
 public final class SpillingTagStore implements SavedTagStore {
@@ -44,7 +44,7 @@ public final class SpillingTagStore implements SavedTagStore {
     private final SlotIndex index = new SlotIndex();
 
     /** The keys of kind {@link #MEMORY}, oldest first. */
-    private final SaveOrder order = new SaveOrder();
+    private final SaveOrder spillQueue = new SaveOrder();
 
     /** The positions in the file that were freed and can be reused. */
     private final LongArrayList holes = new LongArrayList();
@@ -88,16 +88,17 @@ public final class SpillingTagStore implements SavedTagStore {
 
     @Override
     public boolean put(long key, byte[] packed) {
-        while (!hasRoom() && order.size() > 0) {
-            if (!spill(order.oldest())) {
+        while (!hasRoom() && spillQueue.size() > 0) {
+            if (!spill(spillQueue.oldest())) {
                 return false;
             }
         }
+        // There is still no room only if the limit is 0.
         return hasRoom() ? putInMemory(key, packed) : putInFile(key, packed);
     }
 
     private boolean hasRoom() {
-        return order.size() < limit;
+        return spillQueue.size() < limit;
     }
 
     private boolean putInMemory(long key, byte[] packed) {
@@ -105,7 +106,8 @@ public final class SpillingTagStore implements SavedTagStore {
         if (!inner.put(key, packed)) {
             return false;
         }
-        relocate(key, order.add(key, index), MEMORY);
+        long queuePosition = spillQueue.add(key, index);
+        relocate(key, queuePosition, MEMORY);
         return true;
     }
 
@@ -162,7 +164,7 @@ public final class SpillingTagStore implements SavedTagStore {
     /** Frees the queue or file position in an index value. */
     private void freePosition(long value) {
         if (kind(value) == MEMORY) {
-            order.remove(position(value));
+            spillQueue.remove(position(value));
         } else if (value != ABSENT) {
             holes.add(position(value));
         }
@@ -242,7 +244,7 @@ public final class SpillingTagStore implements SavedTagStore {
     public void clear() {
         inner.clear();
         index.clear();
-        order.clear();
+        spillQueue.clear();
         staged.clear();
         holes.clear();
         fileSize = 0;
@@ -296,6 +298,7 @@ public final class SpillingTagStore implements SavedTagStore {
 
         /** The index in the ring buffer of a position. */
         private int at(long position) {
+            // The position modulo the buffer's size.
             return (int) position & (keys.length - 1);
         }
 

@@ -17,10 +17,11 @@ import java.util.Arrays;
  * <p>Bits are numbered from the low end of the first byte. An encoding consists of:
  *
  * <ol>
- *   <li>A header with two parameters of 3 bits each: one for the lengths of runs of tag 0, and one for those of other
- *       runs. The encoder picks the values that give the shortest encoding.
- *   <li>For each run, its tag. The first run, and a run that follows one of tag 0, store the tag in 4 bits. Any
- *       other run probably has tag 0, which is written as a single 0 bit. If not, it has a 1 bit and then the tag.
+ *   <li>A header with two parameters of 3 bits each: one for the lengths of runs of tag 0, and one for the lengths of
+ *       other runs. The encoder picks the values that give the shortest encoding.
+ *   <li>For each run, its tag. The first run, and a run that follows a run of tag 0, store the tag in 4 bits. Any
+ *       other run probably has tag 0, which is written as a single 0 bit. Any other tag is written as a 1 bit and then
+ *       the tag.
  *   <li>After the tag of each run but the last, its length. The last run is what is left of the page.
  *   <li>A bit 1, followed only by zeroes, so that the decoder can find the end without knowing the size.
  * </ol>
@@ -121,6 +122,7 @@ public class TagRuns {
     /** The size of a length's code under parameter {@code k}. */
     private static int lengthBits(int length, int k) {
         int topBit = highestSetBit(length - 1 + (1 << k));
+        // There are topBit - k zeroes, a 1 bit, and topBit low bits.
         return 2 * topBit - k + 1;
     }
 
@@ -137,7 +139,7 @@ public class TagRuns {
             long[] sums = tags[i] == 0 ? zeroSums : otherSums;
             sums[0] += costs[0][lengths[i]];
             sums[1] += costs[1][lengths[i]];
-            // The size of the next run's tag depends on this run's.
+            // The size of the next run's tag depends on this run's tag.
             if (tags[i] == 0) {
                 tagBits += TAG_BITS;
             } else {
@@ -184,19 +186,21 @@ public class TagRuns {
         tags[0] = (byte) previous;
         for (; granule + TAGS_PER_LONG <= granules; granule += TAGS_PER_LONG) {
             long word = (long) LONG.get(packed, granule >> 1);
-            // A nibble of this is not 0 where a tag differs from the one before it.
+            // XOR each tag with its predecessor. A nibble of the result is not 0 exactly where a new run starts.
             long changed = word ^ ((word << TAG_BITS) | previous);
             while (changed != 0) {
-                // The position of the lowest such nibble: that of its lowest set bit, rounded down.
+                // Find the lowest nibble that is not 0: take the lowest set bit, and round down to a multiple of 4.
                 int bitOffset = Long.numberOfTrailingZeros(changed) & -TAG_BITS;
                 int newTag = (int) (word >>> bitOffset) & TAG_MASK;
                 runStart = startNextRun(runStart, granule + bitOffset / TAG_BITS, newTag);
+                // Clear that nibble.
                 changed &= ~((long) TAG_MASK << bitOffset);
             }
+            // The last tag of this word precedes the first tag of the next word.
             previous = (int) (word >>> (Long.SIZE - TAG_BITS));
         }
         for (; granule < granules; granule++) {
-            int tag = NibbleTags.get(packed, 0, granule);
+            int tag = NibbleTags.get(packed, /* base= */ 0, granule);
             if (tag != previous) {
                 runStart = startNextRun(runStart, granule, tag);
                 previous = tag;
@@ -206,7 +210,7 @@ public class TagRuns {
     }
 
     /**
-     * Ends the run that began at {@code runStart}, and starts one with this tag at granule {@code at}. Returns
+     * Ends the run that began at {@code runStart}, and starts a new run with this tag at granule {@code at}. Returns
      * {@code at}.
      */
     private int startNextRun(int runStart, int at, int tag) {
@@ -228,13 +232,15 @@ public class TagRuns {
             if (followsTagZero) {
                 append(out, tags[i], TAG_BITS);
             } else if (tags[i] == 0) {
-                append(out, 0, 1);
+                append(out, /* value= */ 0, /* width= */ 1);
             } else {
+                // A 1 bit, and then the tag.
                 append(out, 1 | (tags[i] << 1), 1 + TAG_BITS);
             }
         }
         // The end mark.
-        append(out, 1, 1);
+        append(out, /* value= */ 1, /* width= */ 1);
+        // Write out the last, incomplete byte.
         for (; pendingBitCount > 0; pendingBitCount -= Byte.SIZE) {
             out[writeAt++] = (byte) pendingBits;
             pendingBits >>>= Byte.SIZE;
@@ -246,6 +252,7 @@ public class TagRuns {
         int value = length - 1 + (1 << k);
         int topBit = highestSetBit(value);
         int zeroes = topBit - k;
+        // After the zeroes come a 1 bit and the low bits of the value.
         int afterZeroes = 1 | (lowBits(value, topBit) << 1);
         append(out, afterZeroes << zeroes, zeroes + 1 + topBit);
     }
@@ -328,14 +335,15 @@ public class TagRuns {
     /** Reads the bits from a bit position on: the rest of its byte and the next seven bytes, or all that remain. */
     private static long readBits(byte[] code, int position) {
         int at = position >> 3;
+        int bitInByte = position & 7;
         if (at + Long.BYTES <= code.length) {
-            return (long) LONG.get(code, at) >>> (position & 7);
+            return (long) LONG.get(code, at) >>> bitInByte;
         }
         long window = 0;
         for (int i = code.length - 1; i >= at; i--) {
             window = (window << Byte.SIZE) | (code[i] & 0xff);
         }
-        return window >>> (position & 7);
+        return window >>> bitInByte;
     }
 
     /**
