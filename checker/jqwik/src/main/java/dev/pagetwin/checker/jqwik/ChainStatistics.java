@@ -32,7 +32,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Counts what one jqwik property has tested, and compares that with what it should have tested.
  *
  * <p>A property runs either jqwik's chains of actions, or runs that pagetwin's own engine plans ({@link EngineRuns}).
- * Both are called runs here. The class is used in three phases:
+ * Both are called runs here. A design is the implementation under test, a preset is a named size of the model, and a
+ * gap is something that should have been tested but was not. The class is used in three phases:
  *
  * <ol>
  *   <li>Before the runs, {@link TestSetup} states the requirements: presets, operations and designs to cover.
@@ -84,7 +85,7 @@ final class ChainStatistics {
     /** The word for a run in messages: "chain" or "run". */
     private String unit = "chain";
 
-    /** Whether the property has asked for chains or runs. If so, it must not pass without running one. */
+    /** Whether the property has asked for chains or runs. If so, it must not pass unless at least one has run. */
     private boolean expectsRuns;
 
     private Path reports = FailureReport.DEFAULT_DIRECTORY;
@@ -104,7 +105,7 @@ final class ChainStatistics {
         return statistics == null ? new ChainStatistics() : statistics;
     }
 
-    /** Notes that the property has asked for chains or runs, and where their failure goes. */
+    /** Notes that the property has asked for chains or runs, and the directory for the report of a failure. */
     void expectRuns(Path directory) {
         expectsRuns = true;
         reports = directory;
@@ -177,7 +178,8 @@ final class ChainStatistics {
 
     /** Takes note of how a run has ended. A property can pass though a chain has failed, if it catches the error. */
     void ended(Twin twin) {
-        if (twin.divergence() != null) {
+        boolean hasFoundBug = twin.divergence() != null;
+        if (hasFoundBug) {
             notes.add("the " + unit + "s found a bug, which the test catches");
         } else if (!Cleanup.leftOver(twin.machine()).isEmpty()) {
             addUntested("reading back and freeing some pages, which the restrictions prevent");
@@ -189,8 +191,8 @@ final class ChainStatistics {
     }
 
     /**
-     * Gives the counts to jqwik's statistics. A label is touched only if it has a count: an empty label would make
-     * jqwik throw, which would hide the property's failure.
+     * Gives the counts to jqwik's statistics. A label is created only if there is something to count. jqwik throws for
+     * an empty label, and that error would hide the property's failure.
      */
     void publish() {
         presetOfEachRun.forEach(
@@ -212,6 +214,7 @@ final class ChainStatistics {
         if (!hasStarted()) {
             return expectsRuns ? List.of("no step ran; call run() on the chain") : List.of();
         }
+        // The operations that got past their precondition at least once. A failed call, as with ENOMEM, counts too.
         Set<String> effective = new HashSet<>();
         total().operations().forEach((name, counts) -> {
             if (counts.taken() + counts.failed() > 0) {
@@ -234,7 +237,7 @@ final class ChainStatistics {
         designs.forEach((name, copies) -> {
             List<String> neverMet =
                     stepsByDesign.getOrDefault(name, new Coverage()).conditionsNeverMet();
-            addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, List.of());
+            addGap(gaps, "no " + unit + " met @Sometimes ", neverMet, /* reached= */ List.of());
             Design design = copies.iterator().next();
             gaps.addAll(isFullSearch ? DesignCoverage.untestedByFullSearch(design) : design.untested());
         });
@@ -269,7 +272,7 @@ final class ChainStatistics {
         return gaps;
     }
 
-    /** Adds a message that lists the required names that were not reached, unless all were. */
+    /** If some required names were not reached, adds a message that lists them. */
     private static void addGap(
             List<String> gaps, String problem, Collection<String> required, Collection<String> reached) {
         String names = required.stream().filter(name -> !reached.contains(name)).collect(Collectors.joining(", "));
@@ -294,6 +297,7 @@ final class ChainStatistics {
         List<String> remarks = new ArrayList<>(notes);
         for (Set<Design> copies : designs.values()) {
             Design first = copies.iterator().next();
+            // The caveats of a PASS, such as leaks that the checks cannot rule out.
             gaps.addAll(first.reservations());
             if (first instanceof UserDesign userDesign) {
                 mergeLineCoverage(userDesign, copies);
@@ -301,6 +305,7 @@ final class ChainStatistics {
             }
         }
         remarks.addAll(coverage.reviewNotes());
+        // differing() lists the operations in which the design chose differently from the reference.
         if (!designs.isEmpty() && !coverage.differing().isEmpty()) {
             remarks.add("chooses otherwise than the reference in " + Phrases.first(3, coverage.differing())
                     + ", see strict()");

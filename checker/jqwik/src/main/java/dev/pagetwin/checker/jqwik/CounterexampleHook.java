@@ -101,7 +101,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
                 return error;
             }
         }
-        // An assertion library may have put only the text of the error into its own.
+        // An assertion library may have thrown its own error, with only the text of ours. So ask the chains themselves.
         Optional<FalsifiedSample> sample =
                 result.shrunkSample().map(FalsifiedSample.class::cast).or(result::originalSample);
         for (Object parameter : sample.map(FalsifiedSample::parameters).orElse(List.of())) {
@@ -127,7 +127,8 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
             }
             Heartbeat progress = Heartbeat.start("minimising the failure of " + name);
             RandomSearch.Found found = new RandomSearch.Found(setup.preset(), error.ops, error.divergence);
-            // The steps of a user's own action are not restricted.
+            // The minimiser may use the operations that the test allows, and also any step of the failing run. The
+            // user's own actions may have taken steps that the test's restrictions forbid.
             Predicate<Op> allowed = setup.allowed().or(Set.copyOf(error.ops)::contains);
             Counterexample cex = new Hunt(seed, progress).chain(setup.design(), setup.compare(), found, allowed);
             ChainSetup minimised = setup.withPreset(setup.preset().withBounds(cex.bounds()));
@@ -138,7 +139,7 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         } catch (ReferenceBug e) {
             return reportReferenceBug(error, e, name, seed);
         } catch (DesignException | RuntimeException e) {
-            // The divergence matters more than its file.
+            // Still report the divergence, even though its file could not be made.
             return new AssertionError(error.getMessage() + "; no counterexample was written: " + e, e);
         }
     }
@@ -173,11 +174,12 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         Design fresh = setup.design() instanceof UserDesign own
                 ? UserDesign.load(own.fullName(), own.classpath())
                 : setup.design();
-        return failure.keeps(
-                Run.of(setup.preset().bounds(), fresh, setup.compare(), ops).divergence());
+        Run replay = Run.of(setup.preset().bounds(), fresh, setup.compare(), ops);
+        // keeps() says whether the new divergence counts as the same failure.
+        return failure.keeps(replay.divergence());
     }
 
-    /** Reports a bug of the reference as such, with a counterexample that needs no other design. */
+    /** Reports a bug in pagetwin's reference implementation. The counterexample runs without the user's design. */
     private static AssertionError reportReferenceBug(DivergenceError error, ReferenceBug bug, String name, long seed) {
         ChainSetup setup = error.setup;
         ChainSetup reference = new ChainSetup(
@@ -203,7 +205,10 @@ public final class CounterexampleHook implements AroundPropertyHook, AroundTryHo
         return PropagationMode.ALL_DESCENDANTS;
     }
 
-    /** Runs inside the user's hooks, so that they see the minimised failure. */
+    /**
+     * Places this hook closer to the property than the user's jqwik hooks, so that those hooks see the minimised
+     * failure.
+     */
     @Override
     public int aroundPropertyProximity() {
         return 100;

@@ -68,7 +68,7 @@ public final class JunitCheck implements FailureWriter {
     }
 
     /**
-     * The files of a contract's directory that have one of these suffixes, sorted.
+     * The files below a directory of tests that have one of these suffixes, sorted.
      *
      * @throws AssertionError if the directory is missing, or has no such file
      * @throws IOException if it cannot be read
@@ -101,12 +101,13 @@ public final class JunitCheck implements FailureWriter {
      * Runs a check and shows its progress. Prints a PASS, and throws an exception for any other verdict.
      *
      * @throws BadInput if a file could not be read
-     * @throws TestAbortedException if every test was skipped, or the only inconclusive ones need what is not modelled
+     * @throws TestAbortedException if every test was skipped, or every inconclusive test needs something that is not
+     *     modelled
      * @throws AssertionError for a FAIL, and for any other INCONCLUSIVE
      */
     public RunResult run(Function<RunContext, RunResult> check) {
         Heartbeat heartbeat = Heartbeat.ofTest(name);
-        RunContext context = context(heartbeat, heartbeat);
+        RunContext context = context(/* progress= */ heartbeat, /* stop= */ heartbeat);
         try {
             RunResult result = ImplementationBugs.reportedBy(() -> check.apply(context), this, context);
             conclude(result);
@@ -123,7 +124,7 @@ public final class JunitCheck implements FailureWriter {
 
     private RunContext context(Progress progress, Stop stop) {
         return new RunContext(
-                Budget.DEFAULT, 0, null, reports, /* html= */ false, progress, stop, Baseline.NONE, errors::add);
+                Budget.DEFAULT, /* seed= */ 0, /* threads= */ null, reports, /* html= */ false, progress, stop, Baseline.NONE, errors::add);
     }
 
     @Override
@@ -151,7 +152,8 @@ public final class JunitCheck implements FailureWriter {
                     .toList();
             TestLine.finish(
                     name, "PASS: " + result.conclusion() + (skipped.isEmpty() ? "" : "; " + Phrases.first(2, skipped)));
-            // The table of a litmus test is its answer.
+            // Print the details of passed tests too. For a litmus test, they are the table of outcomes that the user
+            // wants.
             details(result, test -> !test.isSkipped()).forEach(System.out::println);
             return;
         }
@@ -159,15 +161,15 @@ public final class JunitCheck implements FailureWriter {
                 + details(result, test -> true).stream()
                         .map(line -> System.lineSeparator() + line)
                         .collect(Collectors.joining());
-        // Maven does not print the reason for a skip.
+        // Maven does not print the reason for a skip, so print it here.
         TestLine.finish(name, "skipped: " + report);
         throw new TestAbortedException(report);
     }
 
     /**
      * Builds the error of a check that has not passed. Its message shows one failure in full, and only a headline for
-     * each other failed or inconclusive test. Their details go into the error's cause, which build tools print only
-     * once.
+     * each other failed or inconclusive test. The details of those other tests go into the error's cause, which build
+     * tools print only once.
      */
     private AssertionError errorOf(RunResult result) {
         List<String> message = new ArrayList<>();

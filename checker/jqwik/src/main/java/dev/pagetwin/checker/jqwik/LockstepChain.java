@@ -76,7 +76,8 @@ final class LockstepChain implements ActionChain<Twin> {
             afterRun.accept(twin);
             return twin;
         } catch (AssertionError e) {
-            // jqwik wraps whatever an action throws in an AssertionError, but a limit of pagetwin is no failure.
+            // jqwik wraps whatever an action throws in an AssertionError, but Unsupported means a limit of pagetwin,
+            // and must not count as a failure of the design.
             if (e.getCause() instanceof Unsupported limit) {
                 throw limit;
             }
@@ -114,7 +115,9 @@ final class LockstepChain implements ActionChain<Twin> {
         return divergence;
     }
 
-    /** How this run has failed, whatever the property has made of that; or null. */
+    /**
+     * How this run has failed, even if the property has caught or wrapped the error. Null if the run has not failed.
+     */
     @Nullable
     TryFailure failure() {
         return failure;

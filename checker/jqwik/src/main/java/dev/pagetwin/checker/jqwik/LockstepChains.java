@@ -34,7 +34,8 @@ import org.apiguardian.api.API;
 
 /**
  * jqwik's {@link ActionChain}s of mm operations. Running a chain applies each operation to the specification and to a
- * design, and compares the two. "What is checked when" in the manual's design-checks.md has the details.
+ * design, and compares the two. A design is the implementation under test, and a preset is a named machine size with a
+ * set of operations. "What is checked when" in the manual's design-checks.md has the details.
  *
  * <pre>
  * &#64;Property
@@ -48,11 +49,13 @@ import org.apiguardian.api.API;
  * or a single step that leaves its call open for a race. {@link ActionChain#run} ends by reading back and freeing all
  * pages. Machines of real size, known counterexamples and exhaustive searches are left to {@link LockstepContract}.
  *
- * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows both, and names a
- * counterexample file and the command that replays it. That includes the failure of an {@code @Always} method of the
- * design. {@link #withAction} and {@link ActionChain#withInvariant} add your own code. Its failure gets no file, since
- * {@code pagetwin replay} cannot run your test. An invariant is checked after each action. To check the state after the
- * cleanup, take the result of {@code run()}.
+ * <p>jqwik shrinks a failing chain, and pagetwin minimises its steps. The property's failure shows the shrunk chain and
+ * the minimised steps. It also names a counterexample file, and the command that replays that file. A failing
+ * {@code @Always} method of the design is reported in the same way.
+ *
+ * <p>{@link #withAction} and {@link ActionChain#withInvariant} add your own code. A failure of your code gets no file,
+ * since {@code pagetwin replay} cannot run your test. An invariant is checked after each action. To check the state
+ * after the cleanup, take the result of {@code run()}.
  *
  * <p>Instances are immutable: each option returns a copy.
  */
@@ -66,7 +69,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
 
     final Design design;
 
-    /** The presets that the user has named, or else the default ones. */
+    /** The presets that the user has named, or else the default presets. */
     final List<Preset> requestedPresets;
 
     /** The requested presets that apply to the design. */
@@ -91,8 +94,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     boolean isRestricted;
 
     /**
-     * Whether the design is one of pagetwin's own. Only those get calls on ranges of pages, which test the
-     * implementation's fast loops and not a user's hooks.
+     * Whether the design is built into pagetwin. Only built-in designs get calls on whole ranges of pages, since those
+     * calls test the implementation's optimised loops and not a user's hooks.
      */
     boolean isBuiltIn;
 
@@ -108,7 +111,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
      *
      * @param design a public class with a public constructor without arguments
      * @param presets combinations of features such as {@code swapoff+mremap}, or names from
-     *     {@code pagetwin list presets}; none for all that {@code pagetwin check} uses
+     *     {@code pagetwin list presets}; without any, all presets of {@code pagetwin check} are used
      * @throws BadInput if the design cannot be created, or a preset is unknown, or none applies
      */
     public static LockstepChains of(Class<? extends DesignHooks> design, String... presets) {
@@ -129,8 +132,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a built-in design. Unless presets are named or operations are restricted, some run on wider machines,
-     * and also make whole calls on ranges of pages. Those run the implementation's fast loops.
+     * Chains for a built-in design. Unless presets are named or operations are restricted, some chains run on larger
+     * machines, and also make whole calls on ranges of pages. These calls run the implementation's fast loops.
      *
      * @param design a name from {@code pagetwin list designs}; {@code mte} is the reference
      * @throws BadInput if the design or a preset is unknown, or no preset applies
@@ -145,7 +148,8 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Chains for a seeded bug, which is compared as the design that it changes.
+     * Chains for a seeded bug, which is a deliberately faulty variant of a design. The variant is compared with the
+     * specification as strictly as the original design is.
      *
      * @throws BadInput if a preset is unknown, or none applies
      * @hidden
@@ -199,6 +203,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     public LockstepChains where(Predicate<Op> condition) {
         LockstepChains copy = copy();
         copy.isRestricted = true;
+        // A step may be wrapped together with a concurrent access (a race). The user's condition sees only the step.
         copy.allowed = allowed.and(op -> condition.test(Raced.without(op)));
         return copy;
     }
@@ -247,7 +252,10 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
         return copy;
     }
 
-    /** Returns chains that also fail where the design keeps its promises, but differs from the reference. */
+    /**
+     * Returns chains that compare all internal state. They also fail where the design behaves correctly, but
+     * differently from the reference.
+     */
     public LockstepChains strict() {
         return comparing(Compare.STATE);
     }
@@ -294,6 +302,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     /** @throws BadInput if the restrictions leave no operation */
     @Override
     public RandomGenerator<ActionChain<Twin>> generator(int genSize) {
+        // get2() is the action of the pair, and get1() its weight.
         ownActions.forEach(own -> ChainStatistics.current().require((OwnAction) own.get2()));
         return new TestSetup(this).generator(genSize);
     }
@@ -317,7 +326,7 @@ public final class LockstepChains implements Arbitrary<ActionChain<Twin>> {
     }
 
     /**
-     * Loads a design for a contract.
+     * Loads a design for a test base class, such as {@link LockstepContract}.
      *
      * @throws BadInput if the class is no usable design
      */

@@ -29,9 +29,10 @@ import org.apiguardian.api.API;
 import org.opentest4j.TestAbortedException;
 
 /**
- * A base class for testing a design against the specification: extend it and implement {@link #design}. It runs jqwik's
- * chains, and the searches of pagetwin's own engine, which find more. A failure prints the shortest run found and
- * writes its counterexample file and HTML report to {@link #reports}.
+ * A base class for testing a design against the specification: extend it and implement {@link #design}. A design is
+ * your implementation of the kernel's hooks. The tests run jqwik's chains (random sequences of operations), and the
+ * searches of pagetwin's own engine, which find more bugs. A failure prints the shortest run found and writes its
+ * counterexample file and HTML report to {@link #reports}.
  *
  * <p>The system property {@code pagetwin.seed} sets the seed. {@code pagetwin.tries} sets the number of chains, and the
  * search has twice as many runs.
@@ -49,7 +50,10 @@ public abstract class LockstepContract {
      */
     private static final int DEFAULT_RUNS = 2_000;
 
-    /** The runs of the search for each chain that {@code pagetwin.tries} asks for, as in the defaults. */
+    /**
+     * The search makes this many runs for each chain that {@code pagetwin.tries} asks for. The defaults have the same
+     * ratio.
+     */
     private static final int RUNS_PER_TRY = 2;
 
     /** Small presets in which swap, tag storage and contpte each meet fork, mremap, mprotect, zap and migration. */
@@ -81,16 +85,16 @@ public abstract class LockstepContract {
 
     /**
      * The presets to search: combinations of features such as {@code swapoff+mremap}, or names from {@code pagetwin
-     * list presets}. With none, which is the default, chains and the search run in the presets of
-     * {@code pagetwin check}, and some small ones are exhausted.
+     * list presets}. By default the list is empty. The chains and the search then run in the presets of
+     * {@code pagetwin check}, and some small presets are searched exhaustively.
      */
     protected List<String> presets() {
         return List.of();
     }
 
     /**
-     * The directory with counterexamples of fixed bugs, and step files. The default one is optional. Any other
-     * missing directory, or one without counterexamples, fails.
+     * The directory with counterexamples of fixed bugs, and step files. The default directory need not exist. Otherwise
+     * the test fails if the directory is missing or has no such files.
      */
     protected Path counterexamples() {
         return DEFAULT_COUNTEREXAMPLES;
@@ -117,8 +121,9 @@ public abstract class LockstepContract {
     }
 
     /**
-     * The design passes the steps of each seeded bug's counterexample. None runs if presets were named, since those
-     * files have their own.
+     * The design passes the steps of each seeded bug's counterexample. A seeded bug is a deliberate mistake that
+     * pagetwin is known to catch. If {@link #presets} names presets, nothing is run, since each counterexample needs
+     * its own preset.
      *
      * @throws AssertionError if the design diverges
      */
@@ -126,11 +131,12 @@ public abstract class LockstepContract {
     public void seededBugsAreAbsent() {
         TestSetup setup = new TestSetup(chains().besideSearch());
         RunSchedule schedule = setup.schedule();
+        // The first runs of a schedule replay the counterexamples. replays() is their number.
         if (schedule.replays() == 0) {
             printNothingToRun("seededBugsAreAbsent", "presets were named");
             return;
         }
-        setup.engine().execute("seededBugsAreAbsent", runs(schedule, schedule.replays(), 0));
+        setup.engine().execute("seededBugsAreAbsent", runs(schedule, schedule.replays(), /* seed= */ 0));
     }
 
     /**
@@ -202,12 +208,18 @@ public abstract class LockstepContract {
         check.run(context -> new FileCheck(design, chains().compare(), context).run(files));
     }
 
-    /** Such a test is not reported as skipped, since Maven would warn of it in every build. */
+    /**
+     * Says that a test has nothing to run. The test still passes, since Maven would warn of a skipped test in every
+     * build.
+     */
     private static void printNothingToRun(String test, String reason) {
         TestLine.finish(test, "nothing to run, since " + reason);
     }
 
-    /** One of the {@link #chains}. jqwik would not find an overriding method that lacks the annotation. */
+    /**
+     * Provides the {@link #chains} to jqwik. This is a separate method, since jqwik would not find an override of
+     * {@code chains()} that lacks the {@code @Provide} annotation.
+     */
     @Provide
     protected final Arbitrary<ActionChain<Twin>> anyChain() {
         return chains().besideSearch();

@@ -39,7 +39,7 @@ import net.jqwik.api.state.Transformer;
  * <p>An action looks at the specification's state, lets jqwik draw what to do in that state, and returns a transformer,
  * which is jqwik's name for the code that does it. The transformer follows a {@link Goal}: a function that gives the
  * next step for a state, or null when it is done. A kernel call such as "swap out" takes several steps. An action may
- * stop before the last one, so that later actions race with the unfinished call.
+ * stop before the last step, so that later actions race with the unfinished call.
  *
  * <p>jqwik shrinks a chain by removing actions. So each action must be able to run in any state: a step that is no
  * longer possible is rejected by both sides. Arguments are not shrunk, since jqwik would then draw all later actions
@@ -85,6 +85,7 @@ final class MmActions {
                 .withAction(30, singleStep())
                 .withAction(16, wholeCall())
                 .withAction(24, racingCall())
+                // FORBIDDEN and CONTENDED are thresholds for how interesting the reason of a rejection must be.
                 .withAction(6, rejectedStep(Weights.FORBIDDEN))
                 .withAction(8, rejectedStep(Weights.CONTENDED))
                 .withAction(10, tag())
@@ -113,7 +114,10 @@ final class MmActions {
 
     // ---- Any operation
 
-    /** Takes one enabled step. Its call stays unfinished, so the next actions race with that call. */
+    /**
+     * Takes one enabled step, that is, a step whose precondition holds. Its call stays unfinished, so the next actions
+     * race with that call.
+     */
     private Action.Dependent<Twin> singleStep() {
         return twin -> drawOrSkip(
                 arbitraries.enabledOps(twin.machine()),
@@ -195,7 +199,8 @@ final class MmActions {
 
     /**
      * Swaps out a folio while the nth allocation for its saved tags fails. A single step can only fail all allocations
-     * or none. The action is left out if the design must allocate exactly as the reference does.
+     * or none. The action is left out if the design must allocate exactly as the reference does. {@code refines()} is
+     * false then.
      */
     private Action.Dependent<Twin> failingSwapOut() {
         return twin -> drawOrSkip(
@@ -209,12 +214,20 @@ final class MmActions {
                         page -> withFailure(kernel.swapOut(page), save.failure())));
     }
 
-    /** The addresses that map a folio on which the work has a step to take, or empty if there are none. */
+    /** Draws an address whose folio needs at least one step of the work. Empty if there is no such address. */
     private static Optional<Arbitrary<Address>> foliosFor(Function<Pfn, Goal> work, Machine m) {
-        return MmArbitraries.addresses(m, at -> atFolio(m, at, work).next(m) != null);
+        return MmArbitraries.addresses(m, at -> hasNextStep(atFolio(m, at, work), m));
     }
 
-    /** The action names an address and not a frame, so that it keeps its meaning when jqwik removes earlier actions. */
+    /** Whether a goal is not reached yet in this state. */
+    private static boolean hasNextStep(Goal goal, Machine m) {
+        return goal.next(m) != null;
+    }
+
+    /**
+     * Does the work on the folio at an address. The action names an address and not a page frame, so that it keeps its
+     * meaning when jqwik removes earlier actions.
+     */
     private Transformer<Twin> workAt(String name, Address at, Function<Pfn, Goal> work) {
         return Transformer.mutate(name + " " + text(at), twin -> resume(twin).reach(atFolio(twin.machine(), at, work)));
     }
@@ -230,16 +243,16 @@ final class MmActions {
             Machine m = twin.machine();
             return drawOrSkip(
                     MmArbitraries.addresses(
-                            m, at -> kernel.swapoff(at.mm(), at.va()).next(m) != null),
+                            m, at -> hasNextStep(kernel.swapoff(at.mm(), at.va()), m)),
                     at -> transformer("swapoff and unuse " + text(at), () -> kernel.swapoff(at.mm(), at.va())));
         };
     }
 
     private Action.Dependent<Twin> finishAllWork() {
         return twin -> Arbitraries.just(
-                kernel.finish().next(twin.machine()) == null
-                        ? Transformer.noop()
-                        : transformer("finish all work", kernel::finish));
+                hasNextStep(kernel.finish(), twin.machine())
+                        ? transformer("finish all work", kernel::finish)
+                        : Transformer.noop());
     }
 
     // ---- The implementation's own entry points
@@ -281,6 +294,7 @@ final class MmActions {
     private static Goal withFailure(Goal goal, Op.Alloc failing) {
         return m -> {
             Op op = goal.next(m);
+            // The guard is the precondition of a step. It returns null if the step is possible.
             return op instanceof SavesTags save && save.withTagalloc(failing).guard(m) == null
                     ? save.withTagalloc(failing)
                     : op;
@@ -311,8 +325,8 @@ final class MmActions {
 
     /**
      * When jqwik removes an action that has changed the state, it draws all later actions anew, which seldom keeps the
-     * failure. Ours can run in any state, so this detector reports no change. jqwik still runs each shorter chain
-     * before it accepts it.
+     * failure. Our actions can run in any state, so this detector reports no change. jqwik still runs each shorter
+     * chain before it accepts it.
      */
     private static final class KeepLaterActions implements ChangeDetector<Twin> {
         @Override

@@ -45,23 +45,29 @@ import net.jqwik.api.Tuple.Tuple2;
  * the watchdog's thread, or from {@code sample()}.
  */
 final class MmArbitraries {
-    /** The ratio of an operation's weight to that of its injected failures, such as a failed allocation. */
+    /**
+     * An operation is drawn this many times as often as its variants that inject a failure, such as a failed
+     * allocation.
+     */
     private static final int SUCCESSES_PER_FAILURE = 5;
 
-    /** A racing access is placed before one of a step's first so many accesses to the PTE. Few steps make more. */
+    /**
+     * A racing access comes before the step's nth access to the PTE. This is the largest n, as few steps make more
+     * accesses.
+     */
     private static final int MAX_PTE_ACCESSES = 4;
 
     /** The base weight of a preset. See {@link #presets}. */
     private static final int PRESET_WEIGHT = 100;
 
     /** Caches all operations of each preset, with one inner list for each kind. Listing them is slow. */
-    private static final Map<Preset, List<List<Op>>> ALPHABETS = new ConcurrentHashMap<>();
+    private static final Map<Preset, List<List<Op>>> OPS_BY_PRESET = new ConcurrentHashMap<>();
 
     private final boolean hasRaces;
 
     /**
      * The operations to draw from, in groups with a weight each. A kind of operation has up to two groups: its ordinary
-     * operations, and those that inject a failure.
+     * operations, and its operations that inject a failure.
      */
     private final List<Tuple2<Integer, List<Op>>> kinds = new ArrayList<>();
 
@@ -70,22 +76,23 @@ final class MmArbitraries {
 
     MmArbitraries(Preset preset, Predicate<Op> allowed) {
         hasRaces = preset.hasRaces();
-        for (List<Op> kind : ALPHABETS.computeIfAbsent(preset, Preset::alphabet)) {
+        for (List<Op> kind : OPS_BY_PRESET.computeIfAbsent(preset, Preset::alphabet)) {
             addKind(
                     SUCCESSES_PER_FAILURE,
                     kind.stream()
                             .filter(allowed.and(op -> !Weights.injectsFailure(op)))
                             .toList());
             addKind(
-                    1,
+                    /* factor= */ 1,
                     kind.stream().filter(allowed.and(Weights::injectsFailure)).toList());
         }
     }
 
     /**
-     * Draws a preset. Each starts with the same weight. Each operation then adds that weight once more, divided among
-     * the small presets that have the operation, so that rare operations come up often enough. If the design is a store
-     * of saved tags, presets that swap count double.
+     * Draws a preset, which is a named machine size with a set of operations. Each preset starts with
+     * {@link #PRESET_WEIGHT}. For each operation, the same amount is then shared out among the small presets that have
+     * this operation. A preset with a rare operation thus comes up often enough. If the design only stores the tags of
+     * swapped-out pages, the weight of presets that swap is doubled.
      */
     static Arbitrary<Preset> presets(List<Preset> presets, Design design) {
         Map<String, Long> smallPresetsByOperation = presets.stream()
@@ -124,14 +131,16 @@ final class MmArbitraries {
     }
 
     /**
-     * Draws a kind that has a matching operation, and then one of those. So a kind with many arguments is no more
-     * likely than another.
+     * Draws an operation that meets the condition. It first draws a kind that has such an operation, and then an
+     * operation of that kind. So a kind is not more likely just because it has many possible arguments.
      */
     private Optional<Arbitrary<Op>> ops(Predicate<Op> condition) {
+        // get2() is the list of operations in a (weight, operations) pair.
         if (kinds.stream().noneMatch(kind -> kind.get2().stream().anyMatch(condition))) {
             return Optional.empty();
         }
-        // The filter ends, since some kind matches. The index is drawn before the number of matches is known.
+        // The filter may retry without limit, since some kind is known to match. The index is drawn before the number
+        // of matches is known, so it is a large number that is reduced with % afterwards.
         Arbitrary<List<Op>> kind = Arbitraries.frequency(kinds)
                 .filter(Integer.MAX_VALUE, ops -> ops.stream().anyMatch(condition));
         return Optional.of(
@@ -173,7 +182,7 @@ final class MmArbitraries {
 
     /**
      * Chooses the other CPU's access so that it changes the PTE if possible: a store makes a clean PTE dirty, and a
-     * load makes an old one young. For any other PTE, the access is a read by GUP-fast.
+     * load makes an old PTE young. For any other PTE, the access is a read by GUP-fast.
      */
     private static RacingAccess accessTo(Machine m, Address at) {
         Pte.Present pte = m.mm(at.mm()).presentAt(at.va());
@@ -185,7 +194,7 @@ final class MmArbitraries {
 
     /**
      * Draws a store of tags to a writable MTE mapping: either one tag, or tags for a whole page as a heap allocator
-     * sets them. The tag is not 0 if the machine has another.
+     * sets them. The tag is nonzero, unless 0 is the only tag value of the machine.
      */
     Optional<Arbitrary<Access>> tagStores(Machine m) {
         Arbitrary<Integer> granules = between(0, m.bounds().granules() - 1);
@@ -193,14 +202,18 @@ final class MmArbitraries {
                 between(Math.min(1, m.bounds().tags() - 1), m.bounds().tags() - 1);
         return addresses(m, at -> vma(m, at).mte() && vma(m, at).prot().writable())
                 .map(addresses -> Combinators.combine(addresses, granules, tags, Arbitraries.of(true, false))
-                        .as((at, granule, tag, isHeap) -> access(
-                                at,
-                                isHeap && granule > 0
-                                        ? new TagHeap(at.mm(), at.va(), granule + 1, tag)
-                                        : new Stg(at.mm(), at.va(), granule, tag))));
+                        .as(MmArbitraries::tagStore));
     }
 
-    /** Draws a store of data. The value is the highest one, so that it differs from the zero of a new page. */
+    private static Access tagStore(Address at, int granule, int tag, boolean isHeap) {
+        // For a heap, the drawn granule only serves to choose the number of objects in the page.
+        Op store = isHeap && granule > 0
+                ? new TagHeap(at.mm(), at.va(), /* objects= */ granule + 1, tag)
+                : new Stg(at.mm(), at.va(), granule, tag);
+        return access(at, store);
+    }
+
+    /** Draws a store of data. The value is the highest possible, so that it differs from the zero of a new page. */
     Optional<Arbitrary<Access>> dataStores(Machine m) {
         return addresses(m, at -> vma(m, at).prot().writable())
                 .map(addresses -> addresses.map(
@@ -213,7 +226,7 @@ final class MmArbitraries {
                 .map(addresses -> addresses.map(at -> access(at, new Load(at.mm(), at.va()))));
     }
 
-    /** Draws which of the first four allocations for saved tags fails, and whether all later ones fail too. */
+    /** Draws which of the first four allocations for saved tags fails, and whether all later allocations fail too. */
     static Arbitrary<Op.Alloc> failingAllocations() {
         return Combinators.combine(Arbitraries.of(1, 2, 3, 4), Arbitraries.of(true, false))
                 .as(Op.Alloc::new);

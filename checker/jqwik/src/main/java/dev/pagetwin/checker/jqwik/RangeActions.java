@@ -28,7 +28,9 @@ import net.jqwik.api.state.Transformer;
 
 /**
  * The actions that make a whole call on a range of pages. The specification takes such a {@link Bulk} call one PTE at a
- * time, and the implementation runs its fast loops.
+ * time, and the implementation runs its fast loops, which handle many PTEs at once. Each method below returns an
+ * {@link Arbitrary}, which is jqwik's random generator. {@code combine(a, b).as(f)} draws from {@code a} and {@code b},
+ * and passes the values to {@code f}.
  */
 final class RangeActions {
     private static final Arbitrary<Integer> LENGTHS = Arbitraries.of(1, 2, 3, 4, 6, 8, 12);
@@ -59,7 +61,7 @@ final class RangeActions {
         this.asTransformer = asTransformer;
     }
 
-    /** Adds these actions. Their weights are relative to those of {@link MmActions#chains}. */
+    /** Adds these actions. Their weights are relative to the weights in {@link MmActions#chains}. */
     ActionChainArbitrary<Twin> addTo(ActionChainArbitrary<Twin> chains) {
         return chains.withAction(25, call(this::mmap))
                 .withAction(40, call(this::populate))
@@ -87,6 +89,7 @@ final class RangeActions {
     }
 
     private Arbitrary<Op> populate(Machine m) {
+        // The call takes consecutive frames, so the range is cut to the frames that exist from the first one on.
         return combine(ranges(m, at -> isMapped(m, at) && !hasPte(m, at)), frames(m), below(bounds.data()))
                 .as((range, page, data) -> new Bulk.Populate(
                         range.mm(), range.va(), Math.min(range.len(), bounds.pages() - page.index()), page, data));
@@ -119,6 +122,7 @@ final class RangeActions {
     /** The range keeps its size, shrinks or grows. Without a destination it stays in place. */
     private Arbitrary<Op> mremap(Machine m) {
         Arbitrary<Integer> growth = Arbitraries.of(0, 0, 1, -1, -2);
+        // "to" is drawn from the addresses and one extra value, which stands for no destination.
         return combine(ranges(m, at -> hasPte(m, at)), growth, below(bounds.vas() + 1))
                 .as((range, extra, to) -> new Bulk.Mremap(
                         range.mm(),
@@ -140,8 +144,8 @@ final class RangeActions {
     // ---- Their arguments
 
     /**
-     * Most ranges cover only addresses at which the call has work to do. Some go on beyond those, so that a fast loop
-     * meets a PTE at which it must stop. A few lie anywhere.
+     * Most ranges cover only addresses at which the call has work to do. Some ranges go on beyond those addresses, so
+     * that a fast loop meets a PTE at which it must stop. A few ranges lie anywhere.
      */
     private Arbitrary<Range> ranges(Machine m, Predicate<Address> hasWork) {
         List<Tuple2<Integer, Range>> longestRanges = new ArrayList<>();
@@ -183,7 +187,7 @@ final class RangeActions {
     }
 
     /**
-     * Draws the first id half of the time, and otherwise any. So frames and slots are often reused while they still
+     * Draws the first id half of the time, and otherwise any id. So frames and slots are often reused while they still
      * hold the tags of their last owner.
      */
     private static <T> Arbitrary<T> mostlyFirst(List<T> ids) {

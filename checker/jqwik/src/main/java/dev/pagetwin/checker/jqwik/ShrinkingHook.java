@@ -22,10 +22,11 @@ import org.opentest4j.TestAbortedException;
  * on a new sample or on a shrunk candidate. jqwik loads this class as a service, so a test need not name it.
  *
  * <ul>
- *   <li>Shrinking must keep the same failure. jqwik compares only an error's class and its line in the property, which
- *       are equal for all failures of a chain. So this hook reports a candidate that fails in another way as passed.
+ *   <li>Shrinking must keep the same failure. jqwik compares only an error's class and its line in the property, and
+ *       these are the same for all failures of a chain. So this hook reports a candidate that fails in another way as
+ *       passed.
  *   <li>Nothing may run after the property has ended. When its time for shrinking is up, jqwik gives the verdict, but
- *       leaves the shrinking thread running. So this hook waits for the current try, and refuses later ones.
+ *       leaves the shrinking thread running. So this hook waits for the current try, and refuses later tries.
  * </ul>
  */
 @API(status = API.Status.INTERNAL, since = "4.0")
@@ -74,7 +75,8 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
                 throw new PropertyEnded();
             }
             TryExecutionResult result = execute(aTry, parameters);
-            if (!result.isFalsified() || !statistics.hasStarted()) {
+            boolean usesChains = statistics.hasStarted();
+            if (!result.isFalsified() || !usesChains) {
                 return result;
             }
             TryFailure failure = TryFailure.of(result.throwable().orElse(null), parameters);
@@ -82,7 +84,8 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
                 firstFailure = failure;
                 shrinksChains = true;
             }
-            // Another failure counts as a pass. If it counted as invalid, jqwik would go on to shrink the candidate.
+            // A different failure counts as a pass. If it counted as invalid, jqwik would go on to shrink the
+            // candidate.
             return failure.equals(firstFailure) ? result : TryExecutionResult.satisfied();
         }
 
@@ -113,7 +116,10 @@ public final class ShrinkingHook implements AroundPropertyHook, AroundTryHook {
         }
     }
 
-    /** Ends the thread that shrinks, whose result nobody reads any more. jqwik would catch an exception, and go on. */
+    /**
+     * Ends the shrinking thread once nobody reads its result. This is an Error, since jqwik would catch an exception
+     * and go on.
+     */
     private static final class PropertyEnded extends Error {
         private static final long serialVersionUID = 1;
     }

@@ -28,14 +28,15 @@ import net.jqwik.api.state.ActionChainArbitrary;
  * Turns the settings of a {@link LockstepChains} into jqwik's chains, or into runs of pagetwin's own engine. Either
  * way, it first tells the {@link ChainStatistics} what the test must cover, and what it leaves untested.
  *
- * <p>A bulk call is a whole call on a range of pages ({@link RangeActions}). A wide machine is a preset's machine,
- * enlarged to have room for such ranges ({@link WideMachines}).
+ * <p>A bulk call is a whole call on a range of pages ({@link RangeActions}). A preset is a named machine size with a
+ * set of operations. A wide machine is a preset's machine, enlarged to have room for such ranges
+ * ({@link WideMachines}).
  */
 record TestSetup(LockstepChains settings) {
     /** The share of the chains that run on a wide machine, where they can. */
     private static final int PERCENT_WIDE = 40;
 
-    // The weights of the optional actions, relative to those in MmActions.chains.
+    // The weights of the optional actions, relative to the weights in MmActions.chains.
     private static final int SNAPSHOT_WEIGHT = 4;
     private static final int BUSY_LOCK_WEIGHT = 16;
 
@@ -72,12 +73,15 @@ record TestSetup(LockstepChains settings) {
         };
     }
 
-    /** A bulk call takes many kinds of steps, and so would not keep to named presets or to a restriction. */
+    /**
+     * Whether the chains make bulk calls. A bulk call takes many kinds of steps, so it could not respect the user's
+     * choice of presets or operations.
+     */
     private boolean makesBulkCalls() {
         return settings.isBuiltIn && !settings.isRestricted && !hasNamedPresets();
     }
 
-    /** The chains on one machine: the standard actions, the optional ones that apply, and the user's own. */
+    /** The chains on one machine: the standard actions, the optional actions that apply, and the user's actions. */
     private Arbitrary<LockstepChain> chains(
             Preset machine, boolean isWide, MmActions actions, ChainStatistics statistics) {
         // jqwik boots a new twin each time it reruns the chain to shrink it. The statistics count only the first run.
@@ -97,6 +101,7 @@ record TestSetup(LockstepChains settings) {
             chains = chains.withAction(BUSY_LOCK_WEIGHT, actions.callWithBusyLock());
         }
         for (Tuple2<Integer, Action<Twin>> own : settings.ownActions) {
+            // The pair holds the weight and the action.
             chains = chains.withAction(own.get1(), own.get2());
         }
         ChainSetup setup =
@@ -138,11 +143,13 @@ record TestSetup(LockstepChains settings) {
         if (settings.maxSteps < Integer.MAX_VALUE) {
             statistics.addUntested("runs of more than " + Phrases.count(settings.maxSteps, "step"));
         }
+        // If the same test class also runs a search, that search judges the coverage instead.
         if (!settings.isBesideSearch) {
             statistics.judge(settings.design);
             statistics.addUntested(Scope.LINUX);
             for (String reason : DesignPresets.skipReasons(settings.requestedPresets, settings.design)) {
-                // What a built-in design lacks is no gap in its test, unless the test has asked for it.
+                // A built-in design may be unable to run in some default presets. That is listed as untested only if
+                // the test has named the presets.
                 if (hasNamedPresets() || settings.design instanceof UserDesign) {
                     statistics.addUntested(Scope.skippedRuns(reason));
                 } else {

@@ -37,7 +37,10 @@ final class UnrunCode {
         this.test = test;
     }
 
-    /** Whether the class or one of its inner classes is a contract, or has a method that takes a chain. */
+    /**
+     * Whether the class or one of its inner classes is a contract (a subclass of a test base class such as
+     * {@link LockstepContract}), or has a method that takes a chain.
+     */
     static boolean usesPagetwin(Class<?> test) {
         return TestMethods.isContract(test)
                 || methodsOf(test).stream().anyMatch(TestMethods::takesChain)
@@ -140,7 +143,7 @@ final class UnrunCode {
         return Stream.of(method.getParameters()).anyMatch(parameter -> parameter.isAnnotationPresent(ForAll.class));
     }
 
-    /** In a class that also has Jupiter's tests, Jupiter's annotations may be meant for those. */
+    /** Whether the class also has tests for JUnit Jupiter. If so, Jupiter's annotations in it are not a mistake. */
     private static boolean hasJupiterTests(Class<?> type) {
         return methodsOf(type).stream().anyMatch(UnrunCode::isJupiterTest)
                 || innerClassesOf(type).stream().anyMatch(UnrunCode::hasJupiterTests);
@@ -165,12 +168,16 @@ final class UnrunCode {
         return Optional.empty();
     }
 
-    /** The class's own and inherited member classes. An abstract one is run only through its subclasses. */
+    /**
+     * The class's own and inherited member classes. Abstract classes are left out, since they run only through their
+     * subclasses.
+     */
     private static List<Class<?>> nestedClassesOf(Class<?> type) {
         List<Class<?>> nested = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Class<?> member : owner.getDeclaredClasses()) {
-                // A member that extends its owner would have itself as a member again.
+                // Skip a member that extends its owner. It inherits itself as a member, so the callers would recurse
+                // for ever.
                 if (!Modifier.isAbstract(member.getModifiers()) && !owner.isAssignableFrom(member)) {
                     nested.add(member);
                 }
@@ -185,7 +192,7 @@ final class UnrunCode {
                 .toList();
     }
 
-    /** The class's own and inherited methods, without those that it overrides. */
+    /** The class's own and inherited methods, without the inherited methods that it overrides. */
     private static List<Method> methodsOf(Class<?> type) {
         return ReflectionSupport.findMethods(type, method -> true, HierarchyTraversalMode.TOP_DOWN);
     }

@@ -52,7 +52,7 @@ final class UnrunFiles {
     /**
      * One line for each kind of file that nothing runs.
      *
-     * @param test a test class of the project. The others are in the same directory or jar
+     * @param test a test class of the project. The other test classes are in the same directory or jar
      * @param ranHere the test instances that have run in this JVM
      */
     static List<String> of(Path project, Class<?> test, Collection<Object> ranHere) {
@@ -76,7 +76,7 @@ final class UnrunFiles {
 
     /**
      * Returns a message for each kind of file that no contract runs. The candidates are the files below {@code src}
-     * that have one of pagetwin's suffixes, and all files in the default directories and in those of the contracts.
+     * that have one of pagetwin's suffixes, and all files in the default directories and in the contracts' directories.
      */
     private static List<String> findUnrunFiles(List<ContractDirectory> directories, Path project) {
         Set<Path> files = new TreeSet<>(filesBelow(project.resolve("src")));
@@ -139,7 +139,7 @@ final class UnrunFiles {
 
     /**
      * Whether a contract that has not run here may run in another JVM, or in a build without a filter. By default a
-     * build runs only top-level classes, and jqwik leaves out a disabled one.
+     * build runs only top-level classes, and jqwik leaves out a disabled class.
      */
     static boolean mayRunElsewhere(Class<?> type) {
         boolean hasUsualName = FailureReport.IN_GRADLE

@@ -270,6 +270,8 @@ public final class Inspector {
         InspectedDesign inspected = new InspectedDesign(kernel, design, services);
         kernel.setDesignState(inspected);
         kernel.tagAccess().findLostBuffersBy(inspected::hasLostAny);
+        // Give the kernel a hash of the design's fields and locks, so that it can tell whether a hook may have taken a
+        // lock of its own.
         kernel.tagAccess().staleFlags().watch(() -> LockState.hash(design, classes));
     }
 

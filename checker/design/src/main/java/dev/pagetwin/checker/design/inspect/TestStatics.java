@@ -25,20 +25,21 @@ import java.util.function.Predicate;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Detects that a JUnit test has set a static field of its design, and refuses the design then. pagetwin runs a design
- * in reloaded classes, in which the field has its default again, so the test would silently check another configuration
- * than it means to. Thread-safe.
+ * Detects that a JUnit test has set a static field of its design, and refuses the design then. A design is the
+ * implementation under test. pagetwin loads the design's classes a second time, and there the field has its default
+ * value again. The test would thus silently check the wrong configuration. Thread-safe.
  *
  * <p>Each static field exists in three copies, in three class loaders:
  *
  * <ul>
  *   <li>the test's copy, which is being checked;
  *   <li>a fresh copy, which has the value that the class's initialiser gives it;
- *   <li>the inspected copy, in which the design has run. It differs from the fresh one if the design fills the field
+ *   <li>the inspected copy, in which the design has run. It differs from the fresh copy if the design fills the field
  *       itself, as with a table that is built on first use.
  * </ul>
  *
- * <p>The test's copy counts as unset if it equals one of the other two, as far as {@link PortableHash} can tell.
+ * <p>The test's copy counts as unset if it equals the fresh or the inspected copy, as far as {@link PortableHash} can
+ * tell.
  */
 public final class TestStatics {
     /** For a design that no test has loaded before. */
@@ -77,7 +78,8 @@ public final class TestStatics {
         isCacheByField.forEach((field, isCache) -> {
             refuseReplaceableLambda(field);
             Field inspectedCopy = findInspectedCopy(field, inspected);
-            boolean isUsedCache = isCache && !inspectedCopy.equals(field);
+            boolean designHasLoadedClass = !inspectedCopy.equals(field);
+            boolean isUsedCache = isCache && designHasLoadedClass;
             isUnsetByField.put(copyIn(test, field), unsetValues(read(field), read(inspectedCopy), isUsedCache));
         });
         return new TestStatics(isUnsetByField);
@@ -86,7 +88,7 @@ public final class TestStatics {
     /**
      * Compares the test's fields with their defaults.
      *
-     * @throws BadInput if the test has set one
+     * @throws BadInput if the test has set a field
      */
     public void check() {
         isUnsetByField.forEach((field, isUnset) -> {
@@ -124,8 +126,9 @@ public final class TestStatics {
     }
 
     /**
-     * Whether the test's cache has the design's own value for each key that both have. Its other keys do not matter: if
-     * the design ever looked one up, that would change the field, which {@link StaticState} refuses.
+     * Compares the test's cache with the cache that the design has filled, on the keys that are in both. Keys that only
+     * the test's cache has do not matter. If the design ever looked up such a key, it would add an entry to its own
+     * cache, and {@link StaticState} refuses that change.
      */
     private static boolean agreesOnCommonKeys(Map<Long, Long> ofTest, Map<Long, Long> computed) {
         for (Map.Entry<Long, Long> entry : ofTest.entrySet()) {
@@ -159,12 +162,13 @@ public final class TestStatics {
     }
 
     /**
-     * Whether a test could use this field of an unsearched class to configure it. That excludes constants, final weak
-     * maps, which are caches, and the fields that tools add, which have a $ in their name.
+     * Whether a test could use this field of an unsearched class to configure it. Three kinds of field cannot be
+     * settings: constants, final weak maps (these are caches), and fields with a $ in their name (tools add these).
      */
     private static boolean mayBeSetting(Field field) {
         boolean isCache = read(field) instanceof WeakHashMap;
-        return !field.getName().contains("$") && !(isFinal(field) && (isCache || holdsOnlyConstants(field)));
+        boolean isAddedByTool = field.getName().contains("$");
+        return !isAddedByTool && !(isFinal(field) && (isCache || holdsOnlyConstants(field)));
     }
 
     /**
@@ -188,7 +192,7 @@ public final class TestStatics {
                 && ObjectGraph.fields(type).stream().allMatch(TestStatics::isFinal);
     }
 
-    /** The static fields of a reloaded class, with those that it inherits. */
+    /** The static fields of a reloaded class, including its inherited fields. */
     private static List<Field> fields(String className, ClassLoader fresh) {
         try {
             return fields(Class.forName(className, /* initialize= */ false, fresh), fresh);
@@ -227,8 +231,8 @@ public final class TestStatics {
     }
 
     /**
-     * Refuses a field of the user's that leads to a lambda in a position that a test can write. Two lambdas from one
-     * class have the same hash, so no comparison would show that one has replaced the other.
+     * Refuses a field in the user's code if a test could replace a lambda in it or below it, for example in a mutable
+     * list. Two lambdas from one class have the same hash, so no comparison would show the replacement.
      */
     private static void refuseReplaceableLambda(Field field) {
         List<@Nullable Object> replaceable = new ArrayList<>();
@@ -238,6 +242,7 @@ public final class TestStatics {
         ObjectGraph.walk(field.getDeclaringClass(), field, (place, object) -> {
             if (isMutableContainer(object)) {
                 ObjectGraph.children(object, (label, child) -> {
+                    // The comparator of a sorted collection cannot be replaced.
                     if (!label.equals("comparator")) {
                         replaceable.add(child);
                     }

@@ -78,7 +78,7 @@ final class DesignCode {
                 .toList();
     }
 
-    /** The methods that a class declares, followed by those of its supertypes. */
+    /** The methods that a class declares, followed by the methods of its supertypes. */
     Stream<DesignMethod> withInherited(String type) {
         return Stream.concat(declaredIn(type), supertypes(type).flatMap(this::withInherited));
     }
@@ -98,8 +98,8 @@ final class DesignCode {
     }
 
     /**
-     * The method that a class declares or inherits for a signature. The stream is empty if that method is not the
-     * user's.
+     * The method that a class declares or inherits for a signature. The stream is empty if that method is not in the
+     * user's code.
      */
     Stream<DesignMethod> resolve(String type, String signature) {
         return withInherited(type)

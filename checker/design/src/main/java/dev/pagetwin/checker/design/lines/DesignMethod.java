@@ -56,8 +56,8 @@ record DesignMethod(ClassNode owner, MethodNode code) {
     }
 
     /**
-     * The method's name in the source. A lambda has the name of the method around it, and a constructor that of its
-     * class.
+     * The method's name in the source. A lambda has the name of the method around it, and a constructor has the name of
+     * its class.
      */
     String sourceName() {
         String name = code.name.replaceFirst(LAMBDA_NAME, "$1");
@@ -77,7 +77,10 @@ record DesignMethod(ClassNode owner, MethodNode code) {
         return List.of(code.instructions.toArray());
     }
 
-    /** The instructions without those that make and throw an {@code AssertionError}, which no passing test runs. */
+    /**
+     * The instructions that a passing test can run. This leaves out the code that creates and throws an
+     * {@code AssertionError}.
+     */
     List<AbstractInsnNode> passingInstructions() {
         List<AbstractInsnNode> passing = new ArrayList<>();
         boolean inFailedAssertion = false;

@@ -105,7 +105,7 @@ public final class LineCoverage {
                 Type.getInternalName(LineCoverage.class),
                 "probesOf",
                 "(Ljava/lang/Class;J)[Z",
-                false);
+                /* isInterface= */ false);
         return PROBE_LOOKUP_STACK;
     }
 
@@ -134,8 +134,8 @@ public final class LineCoverage {
     }
 
     /**
-     * Whether the design's code calls a method whose name and descriptor match a regular expression, or could not be
-     * read.
+     * Whether the design's code may call a method whose name and descriptor match a regular expression. If some of the
+     * code could not be read, the answer is true.
      */
     public synchronized boolean mayCall(String signature) {
         return called.stream().anyMatch(Pattern.compile(signature).asMatchPredicate()) || !problems.isEmpty();

@@ -22,8 +22,9 @@ import org.jacoco.core.data.ExecutionDataStore;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Turns the probes of {@link LineCoverage} into sentences for the user, such as "40 of 43 lines of the design ran" and
- * "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has.
+ * Turns the probes (flags that running code sets) of {@link LineCoverage} into sentences for the user, such as "40 of
+ * 43 lines of the design ran" and "never ran: Pool.java:17-19 in free()". A line has run if any of its instructions has
+ * run.
  */
 final class LineNotes {
     /** A method as the source has it, together with its lambdas. */
@@ -117,7 +118,8 @@ final class LineNotes {
         StringJoiner text = new StringJoiner(",");
         int first = 0;
         for (int i = 0; i < numbers.size(); i++) {
-            if (i == numbers.size() - 1 || numbers.get(i + 1) > numbers.get(i) + 1) {
+            boolean endsRange = i == numbers.size() - 1 || numbers.get(i + 1) > numbers.get(i) + 1;
+            if (endsRange) {
                 text.add(numbers.get(first) + (first == i ? "" : "-" + numbers.get(i)));
                 first = i + 1;
             }

@@ -13,12 +13,13 @@ import java.util.stream.Stream;
 import org.objectweb.asm.Type;
 
 /**
- * Chooses the methods whose lines a random test is expected to run. These are exempt, with all that only they call:
+ * Chooses the methods whose lines a random test is expected to run. The following code is exempt, and so is any method
+ * that only exempt code calls:
  *
  * <ul>
  *   <li>{@code canSave}, {@code save} and {@code load}, which are for {@code explore};
  *   <li>static initialisers, {@code savesAtUnmap} and {@code scrubs}, which may run only once, before the test;
- *   <li>the design's constructors if it has several, since the parameters choose one;
+ *   <li>the design's constructors if it has several, since a test runs only the constructor that its parameters select;
  *   <li>methods of a superclass that the design overrides;
  *   <li>the message of a failed assertion.
  * </ul>
@@ -35,8 +36,8 @@ final class TestableMethods {
     private TestableMethods() {}
 
     /**
-     * Returns the methods whose lines count. The method first sorts some methods into those that are exempt, and the
-     * entry points that must run. The result is all that the entry points call, directly or not.
+     * Returns the methods whose lines count. First, two sets are collected: the exempt methods, and the entry points,
+     * which must run. The result consists of the entry points and everything that they call, directly or indirectly.
      *
      * @param design the internal name of the design's class
      */
@@ -67,8 +68,8 @@ final class TestableMethods {
             exempt.addAll(calledOnlyByFailedAssertions(method, code));
         }
 
-        // Whatever no exempt method calls must run too. Even if nothing seems to call it, it may be a callback, or a
-        // hook with a wrong signature.
+        // A method must also run if no exempt method calls it. Even if nothing seems to call it, it may be a callback,
+        // or a hook with a wrong signature.
         Set<DesignMethod> calledByExempt = withCallees(exempt, code);
         for (DesignMethod method : code.methods()) {
             if (!calledByExempt.contains(method)) {
@@ -88,8 +89,8 @@ final class TestableMethods {
     }
 
     /**
-     * The lambdas that a method creates. Those of an exempt initialiser are not exempt, since they run later, like any
-     * other code.
+     * The lambdas that a method creates. An initialiser may be exempt, but its lambdas are not, since they run later,
+     * like any other code.
      */
     private static List<DesignMethod> lambdasIn(DesignMethod method, DesignCode code) {
         return method.callees(method.instructions()).stream()

@@ -22,11 +22,12 @@ import java.util.StringJoiner;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * Formats a recorded call of a hook or a kernel service, such as {@code swapRestore(slot=s0, pfn=p1)}.
+ * Formats a recorded call of a hook (a method of the design under test) or of a kernel service that the hook uses, such
+ * as {@code swapRestore(slot=s0, pfn=p1)}.
  *
  * <p>Numbers are printed with the symbols that a counterexample's steps use: {@code p1} is a frame, {@code s0} a swap
- * slot, {@code v2} an address and {@code o0} a file offset. A parameter's annotation or name tells which it is. Every
- * {@code long} is decoded as a PTE.
+ * slot, {@code v2} an address and {@code o0} a file offset. A parameter's annotation or name tells which kind of number
+ * it holds. Every {@code long} is decoded as a PTE.
  */
 final class CallText {
     /** The name of the buffer parameter into which a query writes tags, one in each byte. */
@@ -45,7 +46,7 @@ final class CallText {
         Parameter[] parameters = method.getParameters();
         for (int i = 0; i < parameters.length; i++) {
             String name = parameters[i].getName();
-            // Omit the buffer of a query that has found no tags, since it still holds those of some other page.
+            // Omit the buffer of a query that has found no tags, since it still holds the tags of some other page.
             if (!name.equals(TAGS_OUT) || Boolean.TRUE.equals(completion.result())) {
                 text.add(name + "=" + value(name, parameters[i].getAnnotatedType(), call.arguments()[i]));
             }
@@ -57,7 +58,7 @@ final class CallText {
         return text
                 + (method.getReturnType() == void.class
                         ? ""
-                        : " = " + value("", method.getAnnotatedReturnType(), completion.result()));
+                        : " = " + value(/* name= */ "", method.getAnnotatedReturnType(), completion.result()));
     }
 
     /** The symbols of the frames, slots, addresses and processes that occur in the call's arguments and result. */
@@ -78,7 +79,7 @@ final class CallText {
         }
         boolean returnsValue = !completion.threw() && method.getReturnType() != void.class;
         if (returnsValue) {
-            symbols.addAll(ObjectSymbols.in(value("", method.getAnnotatedReturnType(), completion.result())));
+            symbols.addAll(ObjectSymbols.in(value(/* name= */ "", method.getAnnotatedReturnType(), completion.result())));
         }
         return new TracedCall.Operands(symbols, firstArgument, process, returnsValue || completion.threw());
     }
@@ -132,7 +133,8 @@ final class CallText {
             return "migrating p" + PteCodec.migrationPfn(pte);
         }
         if (PteCodec.isSwap(pte)) {
-            int slot = PteCodec.swapType(pte) * (bounds.slots() / bounds.devices()) + PteCodec.swapOffset(pte);
+            int slotsPerDevice = bounds.slots() / bounds.devices();
+            int slot = PteCodec.swapType(pte) * slotsPerDevice + PteCodec.swapOffset(pte);
             return "swap s" + slot + (PteCodec.swapExclusive(pte) ? " exclusive" : "");
         }
         if (!PteCodec.isMapped(pte)) {

@@ -16,16 +16,17 @@ import org.objectweb.asm.tree.LineNumberNode;
 import org.objectweb.asm.tree.MethodNode;
 
 /**
- * Where a hook is implemented, or where it calls a service.
+ * A position in the source: where a hook is implemented, or where it calls a service. A hook is a method of the design
+ * under test that the kernel calls, and a service is a method of the kernel that a hook calls.
  *
  * @param text the file and line, or why there is none
  * @param byUser whether the code is the user's, and not inherited from pagetwin
  */
 record CodePlace(String text, boolean byUser) {
-    static final CodePlace NOT_IMPLEMENTED = new CodePlace(TracedCall.NOT_IMPLEMENTED, false);
+    static final CodePlace NOT_IMPLEMENTED = new CodePlace(TracedCall.NOT_IMPLEMENTED, /* byUser= */ false);
 
     /** The place of a call that was recorded without details. */
-    static final CodePlace UNKNOWN = new CodePlace("", false);
+    static final CodePlace UNKNOWN = new CodePlace("", /* byUser= */ false);
 
     private static final StackWalker STACK = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
 
@@ -38,8 +39,8 @@ record CodePlace(String text, boolean byUser) {
                 return NOT_IMPLEMENTED;
             }
             return isUsers(owner, design)
-                    ? new CodePlace(firstLine(owner, hook), true)
-                    : new CodePlace(TracedCall.INHERITED + owner.getSimpleName(), false);
+                    ? new CodePlace(firstLine(owner, hook), /* byUser= */ true)
+                    : new CodePlace(TracedCall.INHERITED + owner.getSimpleName(), /* byUser= */ false);
         } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
         }
@@ -73,12 +74,12 @@ record CodePlace(String text, boolean byUser) {
     }
 
     /**
-     * The line from which the running hook calls a service: the innermost stack frame in the user's code, or the
-     * innermost of any if the whole hook is inherited.
+     * The line from which the running hook calls a service: the innermost stack frame in the user's code, or simply the
+     * innermost frame if the whole hook is inherited.
      */
     static CodePlace ofCaller(Class<?> design) {
-        // The hook's frames lie between those of two proxies: the service's and the hook's. The JDK's frames, which
-        // are in named modules, are left out.
+        // From the top, the stack has the service's recording proxy, the hook's own frames, and the hook's recording
+        // proxy. Only the middle part is wanted. The JDK's frames, which are in named modules, are left out.
         List<StackWalker.StackFrame> frames =
                 STACK.walk(stack -> stack.dropWhile(frame -> isRecorder(frame.getClassName()))
                         .takeWhile(frame -> !isRecorder(frame.getClassName()))

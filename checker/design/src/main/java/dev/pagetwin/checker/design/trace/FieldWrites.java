@@ -20,7 +20,8 @@ import org.objectweb.asm.tree.MethodNode;
 import org.objectweb.asm.tree.VarInsnNode;
 
 /**
- * Finds the source line at which a hook has changed one of the design's fields, for the report of a failure.
+ * Finds the source line at which a hook (a method of the design under test) has changed one of the design's fields, for
+ * the report of a failure.
  *
  * <p>The {@link HookRecorder} sees only the values before and after a hook. So this class searches the bytecode of the
  * hook, and of the user's methods that it calls, for lines that may write the field. The search is a heuristic, and
@@ -72,8 +73,8 @@ public final class FieldWrites {
         search.visit(design, hook);
         List<Write> candidates = List.copyOf(search.writes);
         boolean isRemoval = change.isRemoval();
-        // Keep the lines whose kind matches the change. But a single line of any kind explains a removal, since a store
-        // may store null.
+        // For a removal, keep only the lines that remove, and otherwise only the lines that add or store. There is one
+        // exception: if the change is a removal and there is a single line, keep it, since it may store null.
         if (candidates.size() > 1 || !isRemoval) {
             candidates = candidates.stream()
                     .filter(write -> write.removes == isRemoval)
@@ -116,7 +117,9 @@ public final class FieldWrites {
                     writes.add(new Write(place, /* removes= */ false));
                 } else if (isContainer(field)) {
                     loadedTypes.add(Type.getType(field.desc));
-                    hasAlias |= field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
+                    boolean isCopiedToVariable =
+                            field.getNext() instanceof VarInsnNode store && store.getOpcode() == Opcodes.ASTORE;
+                    hasAlias |= isCopiedToVariable;
                 }
             } else if (hasLoadedField && isArrayStore(opcode)) {
                 writes.add(new Write(place, /* removes= */ false));
@@ -124,7 +127,9 @@ public final class FieldWrites {
                 Class<?> callee = usersClass(call.owner);
                 boolean removes = REMOVES.matcher(call.name).matches();
                 if (callee != null) {
-                    hasAlias |= Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
+                    boolean mayPassField = Stream.of(Type.getArgumentTypes(call.desc)).anyMatch(loadedTypes::contains);
+                    hasAlias |= mayPassField;
+                    // The design may override a method of its superclass, so such a search starts at the design.
                     visit(callee.isAssignableFrom(design) ? design : callee, call.name);
                 } else if (hasLoadedField && (removes || ADDS.matcher(call.name).matches())) {
                     writes.add(new Write(place, removes));
@@ -139,12 +144,13 @@ public final class FieldWrites {
 
     /**
      * Whether the field holds an array or a library's object, which can be changed through an alias without naming any
-     * field. An object of the user's cannot: each write to it names one of its fields.
+     * field. An object of one of the user's classes cannot be changed that way, since each write to it names one of its
+     * fields.
      */
     private boolean isContainer(FieldInsnNode field) {
         Type type = Type.getType(field.desc);
         return type.getSort() == Type.ARRAY
-                || type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null;
+                || (type.getSort() == Type.OBJECT && usersClass(type.getInternalName()) == null);
     }
 
     /** The class with this internal name if it is the user's; else null. */

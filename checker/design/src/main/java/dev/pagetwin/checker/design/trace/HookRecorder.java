@@ -30,8 +30,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Records the calls between one kernel and its design, for the trace of a failure. Only the replay of a failure boots
- * with a recorder, so a search pays nothing.
+ * Records the calls between one kernel and its design (the implementation under test), for the trace of a failure. Only
+ * the replay of a failure boots with a recorder, so recording does not slow a search down.
  *
  * <p>There are three kinds of call:
  *
@@ -68,14 +68,15 @@ public final class HookRecorder implements CallTracer {
     /** Counts the hardware events of the step so far, so that a report can show calls and events in their order. */
     private IntSupplier loggedEvents = () -> 0;
 
-    /** The running hook's service calls beyond {@link #MAX_SERVICES}. */
+    /** The number of the running hook's service calls beyond {@link #MAX_SERVICES}. */
     private int unrecorded;
 
+    /** How much to record. At {@code CALLS}, changed fields and the lines of service calls are left out. */
     private Level level = Level.NOTHING;
     private boolean inStep;
     private boolean inHook;
 
-    /** Whether a service is running in which another CPU can call hooks. */
+    /** Whether a page table service is running. During such a service, a simulated other CPU can call hooks too. */
     private boolean inService;
 
     /**
@@ -174,7 +175,8 @@ public final class HookRecorder implements CallTracer {
         if (place.equals(CodePlace.NOT_IMPLEMENTED) && call.method().isDefault()) {
             return callDefault(call);
         }
-        FieldValues before = inStep && level != Level.CALLS ? FieldValues.of(design) : null;
+        boolean recordsFieldChanges = inStep && level != Level.CALLS;
+        FieldValues before = recordsFieldChanges ? FieldValues.of(design) : null;
         services = new ArrayList<>();
         unrecorded = 0;
         inHook = true;
@@ -199,21 +201,23 @@ public final class HookRecorder implements CallTracer {
     }
 
     /**
-     * Calls a hook that the design leaves to the interface's default. If the default calls other hooks, as that of
-     * {@code getAndClearAll} does, only those are recorded. Otherwise the hook is recorded as not implemented.
+     * Calls a hook that the design leaves to the interface's default. Some default methods, such as
+     * {@code getAndClearAll}, call other hooks. Only those other hooks are then recorded. Otherwise the hook is
+     * recorded as not implemented.
      */
     private Invocation.Completion callDefault(Invocation call) {
         int hooksBefore = hooks.size();
         Invocation.Completion completion = call.onDefault();
         if (inStep && hooks.size() == hooksBefore) {
-            hooks.add(plainCall(call, completion, CodePlace.NOT_IMPLEMENTED));
+            hooks.add(leafCall(call, completion, CodePlace.NOT_IMPLEMENTED));
         }
         return completion;
     }
 
     /**
      * Calls a service for the design, and records it. During a page table service, a racing CPU may run hooks of its
-     * own. Those overwrite the state of the running hook, so that state is restored afterwards.
+     * own. Recording the other CPU's hooks overwrites {@link #services} and {@link #inHook}, so these fields are
+     * restored afterwards.
      */
     private Invocation.Completion callService(DesignHooks design, Object env, Invocation call) {
         List<TracedCall> servicesOfCaller = services;
@@ -231,7 +235,7 @@ public final class HookRecorder implements CallTracer {
             return completion;
         }
         if (services.size() < MAX_SERVICES) {
-            services.add(plainCall(
+            services.add(leafCall(
                     call,
                     completion,
                     level == Level.CALLS ? CodePlace.UNKNOWN : CodePlace.ofCaller(design.getClass())));
@@ -242,7 +246,8 @@ public final class HookRecorder implements CallTracer {
     }
 
     /** The record of a call that has neither services nor changed fields. */
-    private TracedCall plainCall(Invocation call, Invocation.Completion completion, CodePlace place) {
+    private TracedCall leafCall(Invocation call, Invocation.Completion completion, CodePlace place) {
+        // compareAndExchange has lost a race if the PTE that it returns is not the expected PTE.
         boolean lostRace = call.name().equals("compareAndExchange")
                 && !Objects.equals(call.arguments()[EXPECTED_PTE], completion.result());
         return new TracedCall(

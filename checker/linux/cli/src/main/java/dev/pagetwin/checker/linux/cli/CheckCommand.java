@@ -132,16 +132,18 @@ final class CheckCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output directory is not writable */
     @Override
     public Integer call() {
+        // Decide on the kind of target. The listed options apply only to --source.
         target.choose(this, "--features", "--preset");
         return target.wholeKernel() ? checkKernel() : checkSource();
     }
 
     private int checkSource() {
+        // reject throws if an option in its list was given. Its first argument completes the message.
         reject("unless a kernel is booted", "--run", "--resume", "--strategy", "--fail-fast");
         reject("with --source, whose files are only here", "--engine", "--master", "--conf");
         return reports.run(this, budgetOptions.budget(), seed == null ? 0 : seed, threads, out, context -> {
             SourceDesign design = target.sources().design();
-            RandomCheck.Settings settings = new RandomCheck.Settings(presets.names(), counterexamples, verbose, null);
+            RandomCheck.Settings settings = new RandomCheck.Settings(presets.names(), counterexamples, verbose, /* remote= */ null);
             return new SourceVerdict(design, comparison.of(design), context).check(settings);
         });
     }
@@ -155,14 +157,17 @@ final class CheckCommand extends TargetCommand {
         return reports.run(this, budgetOptions.budget(), kernelSeed(), threads, out, context -> {
             try (@Nullable SearchCluster cluster = engine.connect()) {
                 KernelSearchChoice search =
-                        new KernelSearchChoice(regressions(), strategies(), failFast, verbose, resume, cluster);
+                        new KernelSearchChoice(regressions(), chosenStrategies(), failFast, verbose, resume, cluster);
                 return target.openKernel(this, context, search)
                         .check(target.compile(userTests, this, context), context);
             }
         });
     }
 
-    /** The seed of a search on a kernel: the user's, a random one with {@code --for}, and otherwise a fixed one. */
+    /**
+     * The seed of a search on a kernel: the value of {@code --seed} if it is given, a random seed with {@code --for},
+     * and otherwise a fixed seed.
+     */
     private long kernelSeed() {
         if (seed != null) {
             return seed;
@@ -182,7 +187,7 @@ final class CheckCommand extends TargetCommand {
      *
      * @throws BadInput if {@code --strategy} names an unknown strategy
      */
-    private Set<Strategy> strategies() {
+    private Set<Strategy> chosenStrategies() {
         Set<Strategy> chosen = EnumSet.allOf(Strategy.class);
         List<String> names = chosen.stream().map(Strategy::toString).toList();
         for (String name : strategies) {

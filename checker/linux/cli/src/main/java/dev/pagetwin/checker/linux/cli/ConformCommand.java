@@ -32,10 +32,10 @@ import picocli.CommandLine.Parameters;
 /**
  * The command {@code pagetwin linux conform}, which checks that pagetwin's model can behave like a released kernel.
  *
- * <p>It runs <em>workloads</em>: each is a start state and some system calls, which are made in every order on the
- * kernel and in the model. The model must reach each page state and each change of state that Linux shows. With
- * {@code --record}, those changes (the "arrows" of the state diagrams) are written to a file for the specification's
- * pages.
+ * <p>It runs <em>workloads</em>: a workload is a start state and some system calls. The calls are made in every order,
+ * both on the kernel and in the model. The model must reach each page state and each change of state that Linux shows.
+ * With {@code --record}, those changes (the "arrows" of the state diagrams) are written to a file for the
+ * specification's pages.
  */
 @CommandLine.Command(
         name = "conform",
@@ -134,14 +134,15 @@ final class ConformCommand extends Command {
             throw new BadInput("--kernel: found " + prepared.image().release()
                     + ", expected a release that the model follows, such as 6.12 or 7.3");
         }
-        progress.at("reading the kernel's layout", 0, 0);
+        progress.at("reading the kernel's layout", /* done= */ 0, /* total= */ 0);
         try (ObservedKernel linux = ObservedKernel.boot(prepared.vm())) {
             Conformance conformance = new Conformance(linux, UsualChoices.of(release), progress);
             for (KernelWorkload workload : workloads) {
                 conformance.search(workload);
             }
             ConformanceReport report = ConformanceReport.of(conformance, release);
-            // A limit is a known difference from Linux. Only a run of all workloads is expected to show every limit.
+            // A limit is a known difference between the model and Linux, and the report lists the limits that did not
+            // show. Only a run of all workloads is expected to show every limit, so a partial run leaves that list out.
             return names.isEmpty() ? report : report.withoutUnseenLimits();
         }
     }

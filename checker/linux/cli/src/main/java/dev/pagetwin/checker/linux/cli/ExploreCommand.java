@@ -26,9 +26,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The command {@code pagetwin linux explore}: a complete search, where {@code check} samples. On a kernel, it makes
- * every system call in every start state (a folio in a given condition), up to a depth. On C files from
- * {@code --source}, it visits every state of a small model.
+ * The command {@code pagetwin linux explore}: an exhaustive search, whereas {@code check} only takes random samples. On
+ * a kernel, it makes every system call in every start state (a folio in a given condition), up to a depth. On C files
+ * from {@code --source}, it visits every state of a small model.
  */
 @CommandLine.Command(
         name = "explore",
@@ -102,6 +102,7 @@ final class ExploreCommand extends TargetCommand {
     /** @throws BadInput if the options conflict, the target cannot be loaded, or an output is not writable */
     @Override
     public Integer call() {
+        // Decide on the kind of target. The listed options apply only to --source.
         target.choose(this, "--features", "--preset", "--symmetry", "--max-states", "--table");
         return target.wholeKernel() ? exploreKernel() : exploreSource();
     }
@@ -121,11 +122,11 @@ final class ExploreCommand extends TargetCommand {
                 context -> {
                     SourceDesign design = target.sources().design();
                     ExhaustiveCheck check =
-                            search.check(design, comparison.of(design), null, /* specOnly= */ false, maxSteps);
+                            search.check(design, comparison.of(design), /* bug= */ null, /* specOnly= */ false, maxSteps);
                     return new SourceVerdict(design, comparison.of(design), context)
                             .explore(writer -> check.run(
                                     new Explorer(Options.defaults().withWorkers(workers)),
-                                    null,
+                                    /* remote= */ null,
                                     Phrases.count(workers, "thread"),
                                     verbose,
                                     writer,

@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The options that select a ready-made kernel image, and configure its guest. {@code --kernel} takes either the version
- * of a <em>stock</em> kernel, which is downloaded from Debian, or the path of the user's own. {@code --append} and
- * {@code --set} also apply to a kernel that is built from {@code --tree}.
+ * of a <em>stock</em> kernel, which is downloaded from Debian, or the path of the user's own kernel. {@code --append}
+ * and {@code --set} also apply to a kernel that is built from {@code --tree}.
  */
 final class KernelOptions {
     @Option(
@@ -50,13 +50,14 @@ final class KernelOptions {
             paramLabel = "PATH=VALUE",
             description =
                     "Write a file below /sys, /proc/sys or /cgroup/programs, before swap devices are made. Repeatable.")
-    private List<String> settings = new ArrayList<>();
+    private List<String> settingTexts = new ArrayList<>();
 
     @Mixin
     private SetupOptions host = new SetupOptions();
 
     /**
-     * Fetches and builds what the selected kernel needs. That is reported on stderr, so stdout stays repeatable.
+     * Fetches and builds what the selected kernel needs. Messages about this go to stderr, so that stdout is the same
+     * in every run.
      *
      * @throws BadInput if no kernel is selected, a stock kernel is given {@code --modules}, or setup fails
      * @throws Unsupported if setup is interrupted
@@ -98,7 +99,7 @@ final class KernelOptions {
     }
 
     List<Setting> settings() {
-        return Setting.parse(settings);
+        return Setting.parse(settingTexts);
     }
 
     /** The values of {@code --kernel} that are paths. */
@@ -113,7 +114,7 @@ final class KernelOptions {
      * Splits these options into one copy for each kernel, by its name, for a run that compares kernels. Several
      * {@code .deb} packages together count as one kernel.
      *
-     * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several
+     * @throws BadInput if a kernel is named twice, or {@code --modules} could belong to several kernels
      */
     Map<String, KernelOptions> byKernel() {
         if (kernel.size() < 2 || kernel.stream().allMatch(name -> name.endsWith(".deb"))) {
@@ -128,7 +129,7 @@ final class KernelOptions {
             KernelOptions single = new KernelOptions();
             single.kernel = List.of(name);
             single.append = append;
-            single.settings = settings;
+            single.settingTexts = settingTexts;
             single.host = host;
             if (byName.put(Output.oneLine(name), single) != null) {
                 throw new BadInput("--kernel: " + name + " is given twice");
@@ -139,6 +140,7 @@ final class KernelOptions {
 
     /** Whether a version was given, and not a path. */
     boolean isStock() {
+        // BuiltKernel.names tells whether the values are paths of a built kernel.
         return given() && !BuiltKernel.names(kernel);
     }
 
@@ -147,7 +149,7 @@ final class KernelOptions {
         return (shellOptions("--kernel", kernel)
                         + shellOption("--modules", modules)
                         + shellOption("--append", append)
-                        + shellOptions("--set", settings))
+                        + shellOptions("--set", settingTexts))
                 .strip();
     }
 
