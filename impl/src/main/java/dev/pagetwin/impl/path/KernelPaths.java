@@ -158,6 +158,7 @@ public class KernelPaths {
         ldg = paths.make(Ldg.class, core, Ldg::new);
         fork = paths.make(Fork.class, core, Fork::new);
         exit = paths.make(Exit.class, core, Exit::new);
+        // Core has created Zap and Pmd already, because its shared helpers call them.
         zap = (Zap) core.zap;
         fault = paths.make(Fault.class, core, Fault::new);
         cow = paths.make(Cow.class, core, Cow::new);

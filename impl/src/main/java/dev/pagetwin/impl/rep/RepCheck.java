@@ -17,12 +17,15 @@ import java.util.Arrays;
  * Checks the representation invariant: that the kernel's redundant state agrees with itself. It works in two passes:
  *
  * <ol>
- *   <li>It walks all that refers to a frame or slot (the shmem file, calls in progress, PTEs and pins), and counts the
- *       references.
+ *   <li>It walks everything that refers to a frame or slot (the shmem file, calls in progress, PTEs and pins), and
+ *       counts the references.
  *   <li>It compares the counters, flags and back pointers of each frame and slot with those counts.
  * </ol>
  *
  * <p>An index is validated before it is used, so that corrupt state cannot crash the check.
+ *
+ * <p>The methods {@code malformed} and {@code miscounted} of the kernel's parts describe a problem, or return an empty
+ * string if there is none.
  */
 public final class RepCheck {
     private final Core k;
@@ -278,6 +281,7 @@ public final class RepCheck {
         if (head != pfn && (k.frames.isFree(pfn) || pfn >= head + k.frames.pages(head))) {
             throw new RepError("pfn " + pfn + ": is a free or out-of-range tail page of pfn " + head);
         }
+        // A frame must be free exactly if nothing refers to it, and a free frame must be cleared.
         boolean consistent = k.frames.isFree(pfn) ? isCleared(pfn) && expectedRefcount == 0 : expectedRefcount != 0;
         if (!consistent) {
             throw new RepError("pfn " + pfn
@@ -335,7 +339,7 @@ public final class RepCheck {
         return n;
     }
 
-    /** Whether the frame's data and flags are as those of a free frame must be. */
+    /** Whether the frame's data and flags are all clear, as a free frame requires. */
     private boolean isCleared(@PfnNo int pfn) {
         return k.frames.data(pfn) == 0
                 && !k.frames.locked(pfn)

@@ -154,7 +154,7 @@ public final class SwapMap {
         return (map[slot] & HAS_CACHE) != 0;
     }
 
-    /** Whether a swap cache bypass holds {@code SWAP_HAS_CACHE} on the slot. */
+    /** Whether a fault that bypasses the swap cache holds {@code SWAP_HAS_CACHE} on the slot. */
     public boolean claimed(@SlotNo int slot) {
         return hasCache(slot) && cache[slot] == Ids.NO_PFN && !inSlotCache(slot);
     }
@@ -164,6 +164,7 @@ public final class SwapMap {
         if (count(slot) >= MAX_COUNT) {
             return false;
         }
+        // The count is in the low bits, so this leaves SWAP_HAS_CACHE unchanged.
         put(slot, map[slot] + 1);
         return true;
     }
@@ -233,7 +234,7 @@ public final class SwapMap {
         data[slot] = (byte) value;
     }
 
-    // ---- bulk operations with deferred accounting
+    // ---- bulk operations: for speed, they change many slots first, and update the per-device counters once
 
     /** Whether the swap count is 1 and {@code SWAP_HAS_CACHE} is clear. */
     public boolean isSole(@SlotNo int slot) {

@@ -17,6 +17,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * Page aging: the steps that set and clear the access flag of a PTE. A PTE with the flag is <em>young</em>, and one
  * without it is <em>old</em>. Hardware sets the flag on an access, and reclaim and {@code MADV_COLD} clear it.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Age extends KernelPath {
     private final Batch batch;
@@ -45,12 +48,13 @@ public class Age extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int head = k.frames.head(PteCodec.pfn(k.mms.pte(mm, va)));
+        // First check that every PTE of the folio may be aged. The first rejection is kept.
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int other = Ids.vpn(i);
             if (rejection == null && mapsFolio(mm, other, head)) {
                 rejection = k.guards.canUnmapPte(mm, other);
                 if (rejection == null) {
-                    rejection = k.guards.notMlocked(mm, other, 1);
+                    rejection = k.guards.notMlocked(mm, other, /* len= */ 1);
                 }
             }
         }
@@ -60,6 +64,7 @@ public class Age extends KernelPath {
         for (int i = 0; i < k.geometry.vas(); i++) {
             @VpnNo int page = Ids.vpn(i);
             if (mapsFolio(mm, page, head)) {
+                // Age a run of consecutive PTEs of the folio at once, and then skip past it.
                 int count = batch.batchLength(mm, page, k.mms.lastVa(), /* compareWriteBit= */ false);
                 k.mms.tables().clearFlushYoungAll(mm, page, count);
                 i += count - 1;
@@ -88,8 +93,8 @@ public class Age extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         boolean isSoleMapper = k.frames.folioMapcount(pfn) == pages;
         PageTables tables = k.mms.tables();
-        // The write can come in the middle of the aging only with contpte and hardware dirty bit updates, and
-        // only if no other CPU races with this step already. Otherwise it comes first.
+        // The racing write can come in the middle of the aging only with contpte (folds) and with hardware dirty bit
+        // updates, and only if no other CPU races with this step already. Otherwise the write comes first.
         boolean overlaps = races
                 && isSoleMapper
                 && tables.folds()
@@ -97,10 +102,11 @@ public class Age extends KernelPath {
                 && !tables.isRacing()
                 && anyYoung(mm, va, pages);
         if (overlaps) {
+            // The other CPU stores just before the aging's first write to the PTE.
             OtherCpu writer = new OtherCpu(tables, RacingAccess.STORE, mm, va, /* beforeWrite= */ true, 1);
             long result = writer.raceWith(() -> clearYoung(mm, va, pages));
-            // An accessor may skip a PTE that is old already. The write has then happened after the aging, but
-            // must count as before it, so age the PTEs once more.
+            // The aging need not write a PTE that is old already. The racing store then runs after the aging, but the
+            // specification has it come first. So the PTEs are aged once more.
             return writer.overlapped() ? result : clearYoung(mm, va, pages);
         }
         if (races) {
@@ -117,7 +123,7 @@ public class Age extends KernelPath {
     private @Nullable Rejection coldGuard(int mm, @VpnNo int va, boolean races) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return rejection;

@@ -16,6 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>A write takes two steps: {@link #poke} stores the tag and keeps a reference on the page, and {@link #finish}
  * dirties the page under its lock.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Ptrace extends KernelPath {
     public Ptrace(Core k) {
@@ -48,6 +51,7 @@ public class Ptrace extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         long pte = k.mms.pte(mm, va);
+        // All tags of the zero page are 0.
         return ResultCode.value(PteCodec.isZero(pte) ? 0 : tag(PteCodec.pfn(pte), granule));
     }
 
@@ -62,7 +66,9 @@ public class Ptrace extends KernelPath {
         return k.storage.tagged(pfn) ? k.frames.tag(pfn, granule) : 0;
     }
 
-    /** {@code PTRACE_POKEMTETAGS}, one granule, up to where the folio lock is taken; the page is held. */
+    /**
+     * {@code PTRACE_POKEMTETAGS}: writes the tag of one granule, and keeps a reference on the page for {@link #finish}.
+     */
     public long poke(int mm, @VpnNo int va, int granule, int tag) {
         Rejection rejection = requireMapped(mm, va);
         if (rejection == null) {
@@ -74,6 +80,7 @@ public class Ptrace extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
         k.frames.setTag(pfn, granule, tag);
+        // Record the call in progress and its page, for finish().
         k.calls.poke(mm, pfn);
         return ResultCode.OK;
     }

@@ -18,6 +18,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code do_wp_page}: a write fault on a read-only PTE of a writable VMA. If the process is the page's only owner,
  * {@link #reuse} makes the PTE writable in one step. Otherwise {@link #copy} copies the page without the page table
  * lock, and {@link #map} installs the copy unless the PTE has changed meanwhile.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Cow extends KernelPath {
     public Cow(Core k) {
@@ -75,7 +78,7 @@ public class Cow extends KernelPath {
         if (!exclusive && k.frames.inSwapCache(pfn)) {
             k.release.freeSwap(pfn);
         }
-        // folio_move_anon_rmap.
+        // As in folio_move_anon_rmap, the page now belongs to this process alone.
         k.frames.setAnonExclusive(pfn, true);
         makeWritable(mm, va, k.mms.pte(mm, va));
         return ResultCode.OK;
@@ -114,6 +117,7 @@ public class Cow extends KernelPath {
         k.frames.get(from);
         k.pages.alloc(to, /* zero= */ false, VmaFlags.mte(k.mms.vma(mm, va)));
         copyPage(to, from, VmaFlags.mte(k.mms.vma(mm, va)));
+        // Record the fault in progress and its two pages, for map().
         k.calls.copy(mm, va, from, to, unshares());
         return ResultCode.OK;
     }
@@ -161,12 +165,13 @@ public class Cow extends KernelPath {
         return PteCodec.isPresent(pte) && PteCodec.pfn(pte) == from && PteCodec.prot(pte) == Prot.RO;
     }
 
-    /** Maps the copy in place of the source page. The mapping inherits the fault's reference. */
+    /** Maps the copy in place of the source page. The fault's reference on the copy becomes the PTE's reference. */
     protected void replace(int mm, @VpnNo int va, long pte, @PfnNo int from, @PfnNo int to) {
         boolean unshare = k.calls.unshare(mm);
         byte vma = k.mms.vma(mm, va);
+        // An unshare fault only wants a private copy, and maps it without write permission.
         Prot prot = unshare ? VmaFlags.prot(vma).min(Prot.RO) : Prot.RW;
-        k.mapping.mapNew(mm, va, PteCodec.present(to, prot, VmaFlags.mte(vma), !unshare));
+        k.mapping.mapNew(mm, va, PteCodec.present(to, prot, VmaFlags.mte(vma), /* dirty= */ !unshare));
         k.release.unmap(from);
     }
 }

@@ -18,6 +18,9 @@ import dev.pagetwin.spec.id.ZapReason;
  * {@code dup_mmap} and {@code copy_pte_range}. The step {@link #fork} creates the child and copies all VMAs at once.
  * Each {@link #copyPte} then copies one populated PTE, and {@code k.calls} remembers the next. Other threads may run
  * between these steps.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Fork extends KernelPath {
     public Fork(Core k) {
@@ -36,7 +39,7 @@ public class Fork extends KernelPath {
         k.mms.create(child);
         k.arch.initNewContext(child);
         k.mms.copyVmas(mm, child);
-        proceed(mm, child, 0);
+        proceed(mm, child, /* from= */ 0);
         return ResultCode.OK;
     }
 
@@ -74,6 +77,7 @@ public class Fork extends KernelPath {
         int child = k.calls.child(mm);
         long pte = k.mms.pte(mm, va);
         boolean swapped = PteCodec.isSwap(pte);
+        // A failure can be injected only for a swap entry, since no other PTE needs an allocation.
         if (dupFails && !swapped) {
             return ResultCode.rejected(Rejection.CANNOT_FAIL);
         }
@@ -138,6 +142,7 @@ public class Fork extends KernelPath {
         long shared = wrprotect(pte);
         k.frames.get(pfn);
         clearExclusive(pfn);
+        // The parent's PTE needs a change only if it was writable.
         if (shared != pte) {
             k.mms.tables().wrprotectAll(mm, va, 1);
         }

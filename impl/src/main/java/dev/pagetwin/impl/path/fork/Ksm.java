@@ -16,6 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Kernel same-page merging ({@code try_to_merge_one_page}), in two steps. {@link #protect} write-protects a page, so
  * that its content cannot change. {@link #merge} then replaces it with another protected page of equal content, or
  * {@link #mergeZero} with the zero page.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Ksm extends KernelPath {
     public Ksm(Core k) {
@@ -66,13 +69,16 @@ public class Ksm extends KernelPath {
         k.frames.setDirty(pfn, true);
         k.frames.setAnonExclusive(pfn, false);
         k.frames.setKsm(pfn, true);
-        k.mms.setPte(mm, va, PteCodec.clean(PteCodec.wrprotect(k.mms.clearPte(mm, va))));
+        // As in Linux, the PTE is cleared first, and then set again read-only and clean.
+        long cleared = k.mms.clearPte(mm, va);
+        k.mms.setPte(mm, va, PteCodec.clean(PteCodec.wrprotect(cleared)));
         return ResultCode.OK;
     }
 
     /** Whether the page has references other than its PTEs and the swap cache. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
-        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + (k.frames.inSwapCache(pfn) ? 1 : 0);
+        int swapCacheReferences = k.frames.inSwapCache(pfn) ? 1 : 0;
+        return busy || k.frames.refcount(pfn) != k.frames.mapcount(pfn) + swapCacheReferences;
     }
 
     // ---- merge
@@ -107,6 +113,7 @@ public class Ksm extends KernelPath {
         if (k.frames.mapcount(to) == 0) {
             return Rejection.NOT_MAPPED;
         }
+        // k.cache is the page cache of the shmem file.
         if (k.cache.holds(to)) {
             return Rejection.FILE_BACKED;
         }

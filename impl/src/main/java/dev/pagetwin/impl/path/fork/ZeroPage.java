@@ -19,6 +19,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The shared zero page: a first read maps it, a first write replaces it. It has no refcount, mapcount or flags here.
  *
  * <p>Two more steps concern it: {@link #remap} after a migration, and {@link #skip} in fork.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class ZeroPage extends KernelPath {
     private final Migrate migrate;
@@ -105,13 +108,14 @@ public class ZeroPage extends KernelPath {
         if (k.frames.large(pfn)) {
             return Rejection.LARGE;
         }
+        // moved(): a migration destination has replaced the page.
         if (k.frames.moved(pfn)) {
             return Rejection.MOVED;
         }
         if (k.cache.holds(pfn)) {
             return Rejection.FILE_BACKED;
         }
-        rejection = k.guards.notMlocked(mm, va, 1);
+        rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
         return rejection == null && !isUnused(pfn) ? Rejection.DIFFERENT : rejection;
     }
 

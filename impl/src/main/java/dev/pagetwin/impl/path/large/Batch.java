@@ -24,6 +24,9 @@ import dev.pagetwin.spec.id.VpnNo;
  * ({@code k.calls}) by one batch, where the ordinary path advances it by one PTE. {@link #free} and {@link #discard}
  * are {@code MADV_FREE} and its reclaim for a whole large folio. A step is rejected with {@code NOT_LARGE} if there is
  * no batch at its address.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Batch extends KernelPath {
     /** A single PTE is no batch. */
@@ -71,6 +74,7 @@ public class Batch extends KernelPath {
     private boolean continuesBatch(int mm, @VpnNo int va, int length, long first, boolean compareWriteBit) {
         @VpnNo int page = Ids.vpn(va + length);
         long pte = k.mms.rawPte(mm, page);
+        // The first PTE, with its PFN increased by length.
         long expected = PteCodec.advance(first, length);
         if (k.mms.isPmdMapped(mm, page)) {
             return false;
@@ -103,6 +107,7 @@ public class Batch extends KernelPath {
         if (!k.mms.isPmdMapped(mm, va) && PteCodec.isPresent(pte) && k.mapping.staysExclusive(PteCodec.pfn(pte))) {
             return ResultCode.rejected(Rejection.PINNED);
         }
+        // Cut the batch where the dirty bit changes, and then before the first pinned page.
         int fullLength = batchLength(mm, va, k.mms.lastVa(), /* compareWriteBit= */ false);
         int limit = countEquallyDirty(mm, va, pte, fullLength);
         int length = 0;
@@ -112,6 +117,7 @@ public class Batch extends KernelPath {
         if (length < MIN_BATCH) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
+        // The child's first PTE: read-only, young, and without PTE_CONT.
         long copy = PteCodec.mkYoung(PteCodec.withoutCont(PteCodec.wrprotect(pte)));
         for (int i = 0; i < length; i++) {
             k.frames.get(PteCodec.pfn(pte));
@@ -133,6 +139,7 @@ public class Batch extends KernelPath {
      * contpte block share their dirty bit, so one read covers the block.
      */
     private int countEquallyDirty(int mm, @VpnNo int va, long first, int count) {
+        // batchHint is the number of PTEs from an address to the end of its contpte block, or 1 outside a block.
         int length = count == 0 ? 0 : k.mms.tables().batchHint(mm, va);
         while (length < count && isAsDirty(k.mms.pte(mm, Ids.vpn(va + length)), first)) {
             length += k.mms.tables().batchHint(mm, Ids.vpn(va + length));
@@ -175,8 +182,10 @@ public class Batch extends KernelPath {
         long first = k.mms.pte(mm, va);
         for (int i = 0; i < length; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), PteCodec.advance(first, i));
+            // Note that a page pinned at this address is no longer mapped here.
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
+        // The result is the first PTE, with the young and dirty bits of the whole batch.
         long pte = k.mms.tables().getAndClearAll(mm, va, length);
         for (int i = 0; i < length; i++) {
             long pagePte = PteCodec.advance(pte, i);
@@ -229,6 +238,7 @@ public class Batch extends KernelPath {
         @VpnNo int va = k.calls.va(mm);
         byte vma = k.mms.vma(mm, va);
         int length = batchLength(mm, va, k.calls.last(mm), /* compareWriteBit= */ true);
+        // target is the new value of the first PTE.
         long target = length == 0 ? PteCodec.NONE : mprotect.changed(k.mms.pte(mm, va), vma);
         int readyPtes = 0;
         while (readyPtes < length && !mprotect.needsTagInit(PteCodec.advance(target, readyPtes))) {
@@ -284,12 +294,13 @@ public class Batch extends KernelPath {
     public long free(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
         int length = wholeFolioPages(mm, va, /* compareWriteBit= */ false);
+        // A length of 0 means that no whole large folio is mapped here.
         if (length == 0) {
             return ResultCode.rejected(Rejection.NOT_LARGE);
         }
@@ -337,6 +348,7 @@ public class Batch extends KernelPath {
             k.release.keepDirty(word, pfn);
             dirtyPtes += PteCodec.isDirty(word) ? 1 : 0;
         }
+        // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         boolean hasExtraReference = busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
         if (hasExtraReference || k.frames.dirty(pfn)) {
             if (!k.mms.isPmdMapped(mm, va) && dirtyPtes > 0 && dirtyPtes < length) {

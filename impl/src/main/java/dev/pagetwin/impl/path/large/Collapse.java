@@ -23,6 +23,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *   <li>{@link #copy} copies their data and tags.
  *   <li>{@link #install} maps the folio and releases the sources. {@link #abort} gives up instead.
  * </ol>
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Collapse extends KernelPath {
     public Collapse(Core k) {
@@ -56,11 +59,13 @@ public class Collapse extends KernelPath {
         k.pages.alloc(pfn, order, /* zero= */ false, /* tagged= */ false);
         for (int at = va; at <= last; at++) {
             @PfnNo int source = pageAt(mm, Ids.vpn(at));
+            // Several sources may belong to one large folio, which is locked only once.
             if (source != Ids.NO_PFN && !k.frames.locked(source)) {
                 k.frames.get(source);
                 k.frames.setLock(source, FolioLock.COLLAPSE);
             }
         }
+        // Record the collapse in progress, for the later steps.
         k.calls.collapse(mm, va, last, pfn, /* copied= */ false);
         return ResultCode.OK;
     }
@@ -86,6 +91,7 @@ public class Collapse extends KernelPath {
         if (k.mms.isPmdMapped(mm, va)) {
             return Rejection.PMD_MAPPED;
         }
+        // With dynamic tag storage, the model does not collapse tagged VMAs.
         if (k.storage.isDynamic() && VmaFlags.mte(k.mms.vma(mm, va))) {
             return Rejection.NOT_TAGGABLE;
         }
@@ -109,7 +115,10 @@ public class Collapse extends KernelPath {
 
     // ---- copy
 
-    /** {@code __collapse_huge_page_copy}: page by page, with tags; a hole is zeroed. */
+    /**
+     * {@code __collapse_huge_page_copy}: copies each source with its tags. The page for an address without a source is
+     * zeroed.
+     */
     public long copy(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
@@ -152,7 +161,7 @@ public class Collapse extends KernelPath {
 
     // ---- install
 
-    /** {@code __collapse_huge_page_copy_succeeded}, and the new PTEs. */
+    /** {@code __collapse_huge_page_copy_succeeded}: maps the new folio, and releases the sources. */
     public long install(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.COLLAPSING);
         if (rejection != null) {
@@ -170,7 +179,7 @@ public class Collapse extends KernelPath {
         for (int at = first; at <= last; at++) {
             long old = k.mms.pte(mm, Ids.vpn(at));
             if (at > first) {
-                // Each PTE holds a reference. The first inherits that of the allocation.
+                // Each PTE holds a reference. The first PTE takes over the allocation's reference.
                 k.frames.get(to);
             }
             k.mapping.mapNew(

@@ -22,6 +22,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>With <em>swap cache bypass</em> the folio never enters the swap cache. The fault only sets {@code SWAP_HAS_CACHE}
  * on the slots, which <em>claims</em> them, so that nobody else reads or frees them.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class LargeSwapIn extends KernelPath {
     /** The ordinary swap-in path, for one page. */
@@ -67,12 +70,14 @@ public class LargeSwapIn extends KernelPath {
                 k.arch.swapCacheRead(Ids.slot(first + i), Ids.pfn(pfn + i));
             }
         }
+        // Record the faulting page in the call in progress, for map().
         k.calls.swapIn(mm, k.calls.va(mm), slot, Ids.pfn(pfn + indexInFolio), bypass);
         return ResultCode.OK;
     }
 
     /** The index, within a folio of this order, of the page that is read from the slot. */
     private static int indexInFolio(@SlotNo int slot, int order) {
+        // The slots of a folio are aligned to its size, so this is the slot modulo the folio's pages.
         return slot & ((1 << order) - 1);
     }
 
@@ -106,6 +111,7 @@ public class LargeSwapIn extends KernelPath {
             if (first + i >= k.geometry.slots()) {
                 return Rejection.SLOT_UNUSED;
             }
+            // The model has no large shmem folios, so a shmem slot must not become part of a large folio.
             if (!bypass && k.cache.holdsSlot(Ids.slot(first + i))) {
                 return Rejection.FILE_BACKED;
             }
@@ -184,6 +190,7 @@ public class LargeSwapIn extends KernelPath {
         }
         @PfnNo int head = k.frames.head(pfn);
         for (int i = 0; i < k.frames.pages(pfn); i++) {
+            // The fault must wait while another task initialises the tags of one of the pages.
             if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, k.calls.va(mm), Ids.pfn(head + i)))) {
                 return Rejection.TAGS_LOCKED;
             }

@@ -24,6 +24,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>The steps are {@link #fault}, {@link #split}, {@link #unmap}, {@link #remap} and {@link #reuse}. The methods of
  * {@link PmdMappings} serve zap, fork, mprotect and mremap when they meet a PMD.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Pmd extends KernelPath implements PmdMappings {
     public Pmd(Core k) {
@@ -130,6 +133,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         k.mms.clearPmd(mm, first);
         if (PteCodec.isPresent(pte)) {
             k.release.keepDirty(pte, PteCodec.pfn(pte));
+            // The PMD held one reference, and each PTE now needs its own.
             getMappings(PteCodec.pfn(pte), pages - 1);
         }
         for (int i = 0; i < pages; i++) {
@@ -167,6 +171,7 @@ public class Pmd extends KernelPath implements PmdMappings {
 
     /** Splits the PMD around {@code va} if its pages no longer all have the same VMA flags. */
     private void splitAtVmaBoundary(int mm, @VpnNo int va) {
+        // vmaRunLength counts the consecutive pages that have the same VMA flags.
         if (k.mms.isPmdMapped(mm, va) && k.mms.vmaRunLength(mm, k.mms.pmdStart(va), pmdPages()) < pmdPages()) {
             splitPmd(mm, va);
         }
@@ -186,6 +191,7 @@ public class Pmd extends KernelPath implements PmdMappings {
         long pte = k.mms.pte(mm, va);
         for (int i = 0; i < pages; i++) {
             k.arch.zapPte(mm, Ids.vpn(va + i), k.mms.pte(mm, Ids.vpn(va + i)));
+            // Note that a page pinned at this address is no longer mapped here.
             k.mms.displacePin(mm, Ids.vpn(va + i));
         }
         k.mms.clearPmd(mm, va);
@@ -347,6 +353,7 @@ public class Pmd extends KernelPath implements PmdMappings {
             return Rejection.NOT_MAPPED;
         }
         @PfnNo int pfn = PteCodec.migrationPfn(entry);
+        // Migration has a destination, but has neither committed the move nor undone it.
         if (k.frames.migrationTo(pfn) != Ids.NO_PFN && !k.frames.moved(pfn)) {
             return Rejection.NOT_MOVED;
         }
@@ -399,7 +406,8 @@ public class Pmd extends KernelPath implements PmdMappings {
         if (!VmaFlags.prot(k.mms.vma(mm, va)).writable()) {
             return Rejection.NOT_PERMITTED;
         }
-        if (requirePmdStart(mm, va) != null) {
+        boolean isPmdStart = requirePmdStart(mm, va) == null;
+        if (!isPmdStart) {
             return Rejection.NOT_PMD_MAPPED;
         }
         long pte = k.mms.pte(mm, va);

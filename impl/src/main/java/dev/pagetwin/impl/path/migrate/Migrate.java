@@ -30,6 +30,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *       moved.
  *   <li>{@link #finish} unlocks both folios.
  * </ol>
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache of the shmem file. A method that
+ * returns a {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded
+ * bug can override them.
  */
 public class Migrate extends KernelPath {
     public Migrate(Core k) {
@@ -109,6 +113,7 @@ public class Migrate extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The arch hook may allocate memory to save the tags. No failure is injected here.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         boolean saved = k.arch.migrateOne(mm, va, pte, pfn);
         k.tagAccess.endAllocations();
@@ -117,6 +122,7 @@ public class Migrate extends KernelPath {
         }
         boolean exclusive = k.frames.anonExclusive(pfn);
         if (!tryShare(pfn)) {
+            // The page is pinned. Put the PTE back, and let the arch hooks undo their part.
             k.mapping.clearAndRestore(mm, va);
             k.arch.remapOne(mm, va, pte, pfn);
             return ResultCode.failed(Errno.EBUSY);
@@ -173,6 +179,7 @@ public class Migrate extends KernelPath {
         if (k.frames.migrationTo(pfn) == Ids.NO_PFN) {
             allocDestination(pfn, to);
         }
+        // The destination no longer awaits its copy.
         k.frames.setEmpty(to, false);
         copyPages(to, pfn);
         return ResultCode.OK;
@@ -197,6 +204,7 @@ public class Migrate extends KernelPath {
         if (k.frames.folioMapcount(pfn) > 0) {
             return Rejection.STILL_MAPPED;
         }
+        // A pinned shmem page can be unmapped, unlike a private page. A device's store after the copy would be lost.
         if (k.cache.holds(pfn) && k.frames.pincount(pfn) > 0) {
             return Rejection.PINNED;
         }
@@ -342,6 +350,7 @@ public class Migrate extends KernelPath {
         long entry = k.mms.pte(mm, va);
         @PfnNo int pfn = migrationTarget(PteCodec.migrationPfn(entry));
         k.frames.get(pfn);
+        // A shmem page is never exclusive.
         k.mapping.prepareRemap(pfn, exclusive(entry) && !k.cache.holds(pfn));
         k.mapping.map(mm, va, remapped(entry, pfn, k.mms.vma(mm, va)));
         return ResultCode.OK;

@@ -43,7 +43,10 @@ public final class Core {
     /** The architecture's hooks for tags: the design under test. */
     public final ArchHooks arch;
 
-    /** Saves, loads and checks the design's state: the arch hooks, unless the checker does it for them. */
+    /**
+     * Saves, loads and checks the design's state: normally the arch hooks themselves, but the checker may put its own
+     * implementation here.
+     */
     public DesignHooks designState;
 
     /** Dynamic tag storage. */
@@ -73,9 +76,9 @@ public final class Core {
     /**
      * Creates the state and the helpers.
      *
-     * @param paths the replacements for any of the helpers
-     * @param newZapper creates {@link #zap}, whose class is in a later chapter
-     * @param newPmdMappings creates {@link #pmd}, whose class is in a later chapter
+     * @param paths creates each helper, and may substitute a subclass with a seeded bug
+     * @param newZapper creates {@link #zap}. Its class depends on this package, so naming it here would be a cycle
+     * @param newPmdMappings creates {@link #pmd}, which is passed in for the same reason
      */
     @SuppressWarnings({"nullness:argument", "nullness:assignment"}) // the helpers only store the reference
     public Core(

@@ -80,6 +80,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
+        // vmaRunLength counts the consecutive pages with equal VMA flags, so one test covers each such run.
         for (int i = 0; i < len; i += k.mms.vmaRunLength(mm, Ids.vpn(va + i), len - i)) {
             if (!VmaFlags.mapped(k.mms.vma(mm, Ids.vpn(va + i)))) {
                 return Rejection.NOT_MAPPED;
@@ -144,6 +145,7 @@ public final class Guards {
         if (!inRange(va, len)) {
             return Rejection.OUT_OF_RANGE;
         }
+        // The first page has no VMA, and all len pages have the same flags as the first.
         boolean unmapped = !VmaFlags.mapped(k.mms.vma(mm, va)) && k.mms.vmaRunLength(mm, va, len) == len;
         return unmapped ? null : Rejection.ALREADY_MAPPED;
     }
@@ -155,7 +157,7 @@ public final class Guards {
 
     /** Requires {@link #canBeginCall} and a VMA at the page. */
     public @Nullable Rejection canBeginFault(int mm, @VpnNo int va) {
-        return canBeginRangeCall(mm, va, 1);
+        return canBeginRangeCall(mm, va, /* len= */ 1);
     }
 
     /** Requires {@link #canBeginFault} and a private VMA. */
@@ -169,7 +171,7 @@ public final class Guards {
 
     /** Requires a free frame, or {@link Ids#NO_PFN} for an allocation failure. */
     public @Nullable Rejection canAllocate(@PfnNo int pfn, boolean tagged) {
-        return canAllocate(pfn, 0, tagged);
+        return canAllocate(pfn, /* order= */ 0, tagged);
     }
 
     /**
@@ -195,6 +197,7 @@ public final class Guards {
             }
         }
         for (int i = 0; i < 1 << order; i++) {
+            // A free frame of tag storage is unavailable while it holds tags, or is being reserved for them.
             if (k.pages.unavailableForData(Ids.pfn(pfn + i))) {
                 return Rejection.HOLDS_TAGS;
             }
@@ -223,6 +226,7 @@ public final class Guards {
      * priority.
      */
     public @Nullable Rejection canAllocSlots(@SlotNo int slot, int order) {
+        // Even a search that fails (NO_SLOT) needs some enabled device.
         boolean swapIsOn = slot == Ids.NO_SLOT
                 ? k.swap.anyDeviceIs(SwapDeviceState.ON)
                 : k.swap.deviceStateOf(slot) == SwapDeviceState.ON;
@@ -254,7 +258,8 @@ public final class Guards {
 
     private boolean deviceHasRoom(int device, int order) {
         for (int i = 0; i < k.geometry.slotsPerDevice(); i += 1 << order) {
-            if (slotsAreFree(k.geometry.slot(device, i), order) == null) {
+            boolean areFree = slotsAreFree(k.geometry.slot(device, i), order) == null;
+            if (areFree) {
                 return true;
             }
         }
@@ -308,6 +313,7 @@ public final class Guards {
         if (k.swap.cachedAt(slot) != Ids.NO_PFN) {
             return Rejection.CACHED;
         }
+        // claimed(): another fault is reading the slot, and bypasses the swap cache.
         return k.swap.claimed(slot) ? Rejection.SLOT_CLAIMED : null;
     }
 }

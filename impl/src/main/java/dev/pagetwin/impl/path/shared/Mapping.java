@@ -10,8 +10,9 @@ import dev.pagetwin.spec.id.VpnNo;
 
 /**
  * Installs present PTEs, for all paths. Before a PTE makes a page's tags accessible, the {@code set_pte_at} hook must
- * initialise them. With dynamic tag storage, a PTE for a page that has no storage yet is installed as fault-on-access
- * instead.
+ * initialise them. With dynamic tag storage, a PTE for a page that has no storage yet is installed as
+ * <em>fault-on-access</em> instead: it is {@code PROT_NONE}, so that the next access faults and reserves the storage. A
+ * PTE <em>exposes</em> tags if it is tagged and accessible.
  */
 public class Mapping extends KernelPath {
     public Mapping(Core k) {
@@ -124,6 +125,7 @@ public class Mapping extends KernelPath {
     /** {@code arch_swap_restore} for the whole folio that contains the page. */
     public void swapRestore(@SlotNo int slot, @PfnNo int pfn) {
         @PfnNo int head = k.frames.head(pfn);
+        // The hook runs in atomic context, so a monitor reports it if it may sleep.
         k.storage.setAtomic(true);
         k.arch.swapRestoreFolio(firstSlot(slot, pfn - head), head, k.frames.pages(pfn));
         k.storage.setAtomic(false);
@@ -147,6 +149,7 @@ public class Mapping extends KernelPath {
         long pte = k.mms.pte(mm, va);
         k.release.keepDirty(pte, PteCodec.pfn(pte));
         if (k.frames.large(PteCodec.pfn(pte))) {
+            // Clear the PTE, and write the same value back.
             k.mms.setPte(mm, va, k.mms.clearPte(mm, va));
         }
     }

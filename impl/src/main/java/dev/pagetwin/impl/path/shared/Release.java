@@ -39,7 +39,7 @@ public class Release extends KernelPath {
         }
     }
 
-    /** Drops a mapping and its reference. The last mapping also frees unused swap cache. */
+    /** Drops a mapping and its reference. After the last mapping, the page also leaves the swap cache if it can. */
     public void unmap(@PfnNo int pfn) {
         k.frames.removeRmap(pfn);
         freeSwapCache(pfn);
@@ -58,6 +58,7 @@ public class Release extends KernelPath {
 
     /** {@code swap_free}: decrements the swap count. Frees the slot at zero, unless it has {@code SWAP_HAS_CACHE}. */
     public void swapFree(@SlotNo int slot) {
+        // decrementCount returns false if the count was 0 already.
         if (k.swap.decrementCount(slot)) {
             freeIfUnused(slot);
         }
@@ -132,8 +133,12 @@ public class Release extends KernelPath {
         }
     }
 
-    /** As {@link #deleteFromSwapCache}, for a clean folio whose slots stay in use and are now its only copy. */
+    /**
+     * As {@link #deleteFromSwapCache}, for a clean folio whose slots stay in use. The slots then hold the only copy of
+     * its data.
+     */
     public void dropFromSwapCache(@PfnNo int head) {
+        // The arch hook may allocate memory to save the tags. No failure is injected here.
         k.tagAccess.beginAllocations(FailNth.NEVER);
         k.arch.swapCacheDropped(head, k.frames.slot(head));
         k.tagAccess.endAllocations();

@@ -30,12 +30,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <ul>
  *   <li>It tracks the buffers that the hooks allocate for saved tags, to find leaks and double frees, and makes
  *       allocations fail on request. A path permits allocations around a hook with {@link #beginAllocations}.
- *   <li>It redirects the tags of a page without tag storage to a copy that {@link TagStorage} keeps by PFN.
- *   <li>It tells {@link StaleTagFlags} when a hook locks or writes, so that a hook can be made to lose a race.
+ *   <li>It redirects the tags of a page without tag storage to a copy that {@link TagStorage} keeps by PFN. Such tags
+ *       are called <em>parked</em>.
+ *   <li>It helps to simulate a lost race, in which a hook still sees a page as untagged although another task has
+ *       tagged it. That stale view ends ({@code staleFlags.end()}) as soon as the hook takes a lock or writes.
  * </ul>
  */
 public final class TagAccess implements ArchEnv {
-    /** Fills a new buffer, in place of whatever its earlier owner left there. */
+    /** The garbage with which a new buffer is filled, so that reading it before writing it gives wrong tags. */
     private static final byte STALE = 0x5a;
 
     private final Geometry geometry;
@@ -49,7 +51,10 @@ public final class TagAccess implements ArchEnv {
     /** The buffers from {@link #allocateTagStorage} that are not freed yet, by identity. */
     private final Set<byte[]> liveBuffers = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /** The buffers that a snapshot counted, but that the design did not allocate again when it loaded that snapshot. */
+    /**
+     * The number of buffers that the design had when a snapshot (a saved state) was taken, but did not allocate again
+     * when it loaded that snapshot. The design no longer knew of them, so they had leaked.
+     */
     private int leakedBuffers;
 
     /** Whether the design has ever asked for a tag buffer. */
@@ -58,7 +63,7 @@ public final class TagAccess implements ArchEnv {
     /** Scratch space for the number of buffers in a snapshot. */
     private final byte[] snapshotByte = new byte[1];
 
-    /** Tests whether the design no longer refers to one of the live buffers. Null if the checker cannot tell. */
+    /** Tests whether any of the given live buffers is unreachable from the design. Null if there is no such test. */
     private @Nullable Predicate<Set<byte[]>> anyLost;
 
     /** The failing allocations of the running hook, or null if that hook must not allocate. */

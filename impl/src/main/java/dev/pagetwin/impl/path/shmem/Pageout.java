@@ -19,6 +19,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code shrink_folio_list} for shmem. {@link #isolate} locks a page of the page cache, and {@link #unmap} clears each
  * of its PTEs. A page that was never written is freed by {@link #drop}. Any other moves to the swap cache in
  * {@link #writepage}, where {@link Reclaim} takes over the locked page. {@link #putback} gives up at any point.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache of the shmem file. A method that
+ * returns a {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded
+ * bug can override them.
  */
 public class Pageout extends KernelPath {
     /** The references of an unmapped page that only the page cache and reclaim hold. */
@@ -63,12 +67,13 @@ public class Pageout extends KernelPath {
         @PfnNo int pfn = PteCodec.pfn(pte);
         rejection = requireIsolated(pfn);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        k.release.keepDirty(k.mms.clearPte(mm, va), pfn);
+        long cleared = k.mms.clearPte(mm, va);
+        k.release.keepDirty(cleared, pfn);
         k.frames.removeRmap(pfn);
         k.release.put(pfn);
         return ResultCode.OK;
@@ -99,7 +104,8 @@ public class Pageout extends KernelPath {
      * {@code shmem_writepage}: moves the page to the swap cache, leaving a swap entry in the file. Fails with ENOSPC
      * without a slot, or ENOMEM if saving tags fails.
      *
-     * @param tagalloc the allocations that fail; only if tags are saved at unmap
+     * @param tagalloc which allocations for saved tags are made to fail. This step allocates only if the arch hooks
+     *     save tags at unmap
      */
     public long writepage(@PfnNo int pfn, @SlotNo int slot, FailNth tagalloc) {
         Rejection rejection = writepageGuard(pfn, slot, tagalloc);
@@ -140,11 +146,12 @@ public class Pageout extends KernelPath {
             return rejection;
         }
         boolean savesTags = slot != Ids.NO_SLOT && k.arch.savesAtUnmap() && k.storage.tagged(pfn);
+        // An allocation failure can be injected only into a step that allocates.
         return tagalloc.injects() && !savesTags ? Rejection.CANNOT_FAIL : null;
     }
 
     protected @Nullable Rejection canAllocSlot(@SlotNo int slot) {
-        return k.guards.canAllocSlots(slot, 0);
+        return k.guards.canAllocSlots(slot, /* order= */ 0);
     }
 
     /** {@code add_to_swap_cache} and {@code swap_shmem_alloc}: the slot's one user is the shmem file. */

@@ -23,6 +23,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>{@link #fault} maps only a page that is in the page cache. Before that, {@link #add} fills a hole, or a swap entry
  * is replaced: {@link #lookup} searches the swap cache, {@code SwapIn.read} reads the slot if needed, and
  * {@link #swapIn} moves the page to the page cache.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). {@code k.cache} is the page cache. A method that returns a
+ * {@code Rejection} returns null if its preconditions hold. Small protected methods exist so that a seeded bug can
+ * override them.
  */
 public class Shmem extends KernelPath {
     public Shmem(Core k) {
@@ -121,7 +125,7 @@ public class Shmem extends KernelPath {
     /** The PTE that a fault installs: with the VMA's full protection, and dirty for a write. */
     protected long entry(int mm, @VpnNo int va, @PfnNo int pfn, boolean write) {
         byte vma = k.mms.vma(mm, va);
-        return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), write);
+        return PteCodec.present(pfn, VmaFlags.prot(vma), VmaFlags.mte(vma), /* dirty= */ write);
     }
 
     // ---- from swap
@@ -140,6 +144,7 @@ public class Shmem extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
+        // Record the fault in progress. found is NO_PFN after a miss.
         k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
@@ -169,6 +174,7 @@ public class Shmem extends KernelPath {
         if (!k.mms.alive(mm)) {
             return Rejection.NO_SUCH_MM;
         }
+        // A negative file offset means a private VMA, whose swap fault SwapIn.map ends instead.
         if (!k.calls.is(mm, CallKind.SWAPPING_IN) || k.mms.offset(mm, k.calls.va(mm)) < 0) {
             return Rejection.NO_SUCH_CALL;
         }

@@ -16,6 +16,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code MADV_FREE}, with which a process gives up the content of its pages. {@link #mark} makes a page clean and
  * <em>lazyfree</em>. Reclaim may later {@link #discard} it without writing it to swap, unless a store has dirtied it
  * again.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class LazyFree extends KernelPath {
     public LazyFree(Core k) {
@@ -31,7 +34,7 @@ public class LazyFree extends KernelPath {
     public long mark(int mm, @VpnNo int va) {
         Rejection rejection = k.guards.canBeginPrivateFault(mm, va);
         if (rejection == null) {
-            rejection = k.guards.notMlocked(mm, va, 1);
+            rejection = k.guards.notMlocked(mm, va, /* len= */ 1);
         }
         if (rejection != null) {
             return ResultCode.rejected(rejection);
@@ -85,6 +88,7 @@ public class LazyFree extends KernelPath {
         if (k.frames.dirty(pfn) || k.frames.inSwapCache(pfn) || k.frames.locked(pfn)) {
             return false;
         }
+        // The PTEs need no check if the folio is lazyfree already.
         for (int other = 0; other < k.geometry.mms() && !k.frames.lazyFree(pfn); other++) {
             if (other != mm && k.mms.alive(other) && hasCleanPte(other, k.frames.head(pfn))) {
                 return false;
@@ -112,7 +116,8 @@ public class LazyFree extends KernelPath {
         }
         k.frames.setDirty(pfn, false);
         k.frames.setLazyFree(pfn, true);
-        k.mms.setPte(mm, va, PteCodec.clean(k.mms.clearPte(mm, va)));
+        long cleared = k.mms.clearPte(mm, va);
+        k.mms.setPte(mm, va, PteCodec.clean(cleared));
     }
 
     // ---- discard
@@ -143,6 +148,7 @@ public class LazyFree extends KernelPath {
         }
         long cleared = k.mms.clearPte(mm, va);
         if (PteCodec.isDirty(cleared) && !PteCodec.isDirty(pte)) {
+            // Another CPU has stored to the page since the tests above. Put the PTE back.
             k.mms.setPte(mm, va, cleared);
             return keepRedirtied(pfn);
         }
@@ -169,11 +175,12 @@ public class LazyFree extends KernelPath {
             return Rejection.FOLIO_LOCKED;
         }
         boolean marked = k.frames.lazyFree(pfn);
-        return marked ? k.guards.notMlocked(mm, va, 1) : Rejection.NOT_LAZY_FREE;
+        return marked ? k.guards.notMlocked(mm, va, /* len= */ 1) : Rejection.NOT_LAZY_FREE;
     }
 
     /** Whether the page has references other than its PTEs. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        // k.pmd.mappings counts the references that mappings hold: one for each PTE or PMD.
         return busy || k.frames.refcount(pfn) != k.pmd.mappings(pfn);
     }
 

@@ -28,6 +28,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>{@link #putback} gives up at any point. The arch hooks save the tags either at unmap or at writeback.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Reclaim extends KernelPath {
     public Reclaim(Core k) {
@@ -153,6 +156,7 @@ public class Reclaim extends KernelPath {
             return Errno.ENOMEM;
         }
         if (!tryShare(pfn)) {
+            // The page is pinned. Undo the arch hook and the swap count, and put the PTE back.
             k.arch.remapOne(mm, va, pte, pfn);
             undoSwapDuplicateForPin(slot);
             k.mapping.clearAndRestore(mm, va);
@@ -196,7 +200,7 @@ public class Reclaim extends KernelPath {
 
     /** Requires a VMA without {@code VM_LOCKED}. */
     protected @Nullable Rejection notMlocked(int mm, @VpnNo int va) {
-        return k.guards.notMlocked(mm, va, 1);
+        return k.guards.notMlocked(mm, va, /* len= */ 1);
     }
 
     /** Undoes {@code swap_duplicate} after saving tags failed. */
@@ -237,6 +241,7 @@ public class Reclaim extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         if (hasNoSwapEntries(pfn)) {
+            // No swap entry needs the content. Skip the write, free the slots, and end the isolation.
             k.frames.setLock(pfn, FolioLock.NONE);
             k.release.freeSwap(pfn);
             k.release.put(pfn);
@@ -257,6 +262,7 @@ public class Reclaim extends KernelPath {
         for (int i = 0; i < k.frames.pages(pfn); i++) {
             store(Ids.slot(slot + i), k.frames.data(Ids.pfn(pfn + i)));
         }
+        // An asynchronous write goes on after this step, with the folio unlocked.
         if (!k.tuning.syncDevice()) {
             k.frames.setWriteback(pfn, true);
             k.release.unlock(pfn);
@@ -358,6 +364,7 @@ public class Reclaim extends KernelPath {
 
     /** Whether the page has references other than the swap cache and the isolation. */
     protected boolean hasExtraReference(@PfnNo int pfn, boolean busy) {
+        // Isolation holds one reference, and the swap cache holds one for each page.
         return busy || !k.frames.inSwapCache(pfn) || k.frames.refcount(pfn) != 1 + k.frames.pages(pfn);
     }
 

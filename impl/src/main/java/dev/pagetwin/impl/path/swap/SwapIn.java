@@ -27,6 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <p>With <em>swap cache bypass</em> the page never enters the swap cache. The fault only <em>claims</em> the slot, by
  * setting {@code SWAP_HAS_CACHE}.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class SwapIn extends KernelPath {
     public SwapIn(Core k) {
@@ -35,6 +38,7 @@ public class SwapIn extends KernelPath {
 
     /** Whether the fault is in a shared VMA, which {@code shmem.Shmem} handles. */
     private boolean shared(int mm) {
+        // Only a shared VMA has a file offset. A private VMA has -1.
         return k.mms.offset(mm, k.calls.va(mm)) >= 0;
     }
 
@@ -63,6 +67,7 @@ public class SwapIn extends KernelPath {
         if (found != Ids.NO_PFN) {
             k.frames.get(found);
         }
+        // Record the fault in progress. found is NO_PFN after a miss.
         k.calls.swapIn(mm, va, slot, found, /* bypass= */ false);
         return ResultCode.OK;
     }
@@ -121,7 +126,7 @@ public class SwapIn extends KernelPath {
         return k.guards.canAllocate(pfn, tagged(mm));
     }
 
-    /** {@code SWP_SYNCHRONOUS_IO}, and {@code __swap_count} is 1. */
+    /** Whether a read may bypass the swap cache: the device is synchronous, and the swap count is 1. */
     public boolean bypassesSwapCache(@SlotNo int slot) {
         return k.tuning.syncDevice() && k.swap.count(slot) == 1;
     }
@@ -163,10 +168,12 @@ public class SwapIn extends KernelPath {
             return ResultCode.rejected(rejection);
         }
         @PfnNo int pfn = k.calls.page(mm);
+        // A large folio that bypassed the swap cache must be mapped whole, by LargeSwapIn.
         if (k.calls.bypass(mm) && k.frames.order(pfn) > 0) {
             return ResultCode.rejected(Rejection.LARGE);
         }
         @VpnNo int va = k.calls.va(mm);
+        // swappedIn is the PTE to install. The fault must wait if another task is initialising the tags.
         if (k.mapping.waitsForTags(k.mapping.swappedIn(mm, va, pfn))) {
             return ResultCode.rejected(Rejection.TAGS_LOCKED);
         }
@@ -253,7 +260,9 @@ public class SwapIn extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
-        if (k.guards.canReadSlot(k.calls.slot(mm)) == null) {
+        // A retry is allowed only if the slot cannot be read.
+        boolean isReadable = k.guards.canReadSlot(k.calls.slot(mm)) == null;
+        if (isReadable) {
             return ResultCode.rejected(Rejection.SLOT_READABLE);
         }
         k.calls.end(mm);

@@ -19,7 +19,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 /**
  * {@code arch_do_page_fault_on_access} and {@code reserve_tag_storage}. With dynamic tag storage, the <em>blocks</em>
  * of memory that hold tags may hold ordinary data instead. A tagged page whose blocks are not reserved gets a
- * fault-on-access PTE, and this class handles the fault:
+ * fault-on-access PTE, which is {@code PROT_NONE}, and this class handles the fault:
  *
  * <ol>
  *   <li>{@link #reserve} takes the tag storage mutex, and keeps new data out of the folio's blocks.
@@ -29,6 +29,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>A page that can never get tag storage is migrated instead, by {@link #evacuate}.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Storage extends KernelPath {
     /** Reservation failure: the tag storage block contains an unmovable page. */
@@ -71,6 +74,7 @@ public class Storage extends KernelPath {
         if (rejection != null) {
             return ResultCode.rejected(rejection);
         }
+        // The PTE with the VMA's protection.
         long target = mprotect.changed(k.mms.pte(mm, va), k.mms.vma(mm, va));
         if (!hasTagStorage(PteCodec.pfn(target))) {
             return ResultCode.rejected(Rejection.NO_STORAGE);
@@ -96,6 +100,7 @@ public class Storage extends KernelPath {
         }
         @PfnNo int pfn = PteCodec.pfn(k.mms.pte(mm, va));
         k.frames.get(pfn);
+        // Keep new data out of the folio's blocks, and record the call. nextBlock after NO_PFN is the first block.
         k.storage.claim(pfn);
         k.calls.reserve(mm, va, pfn, k.storage.nextBlock(pfn, Ids.NO_PFN), /* allocating= */ false);
         return ResultCode.OK;
@@ -126,6 +131,8 @@ public class Storage extends KernelPath {
         if (claimedByAnother()) {
             return Rejection.STORAGE_LOCKED;
         }
+        // Migration in Linux locks the folio only after it has allocated the destination. So a folio that awaits its
+        // copy may in fact be unlocked.
         return k.frames.locked(pfn) && !k.frames.awaitsCopy(pfn) ? Rejection.FOLIO_LOCKED : null;
     }
 
@@ -152,6 +159,7 @@ public class Storage extends KernelPath {
             k.calls.reserveNext(mm, next, /* tries= */ 0);
             return ResultCode.OK;
         }
+        // That was the last block, so the folio now has its tag storage.
         k.storage.finish(pfn);
         if (k.calls.allocating(mm)) {
             // TaggedAlloc began this reservation, for a folio that is not mapped yet.
@@ -195,6 +203,7 @@ public class Storage extends KernelPath {
             freeNewFolio(pfn);
             return ResultCode.failed(why == SIGNAL ? Errno.EINTR : Errno.ENOMEM);
         }
+        // If the fault's reference is the last, the folio is freed, and nothing is left to migrate.
         boolean hasOtherReferences = k.frames.refcount(pfn) > 1;
         k.release.put(pfn);
         if (why != BUSY) {

@@ -20,6 +20,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>If the new PTE makes the tags of an untagged page accessible, they must be initialised first. That takes two
  * steps, because no lock keeps another address space that shares the page from doing the same: {@link #clearTags}
  * zeroes the tags, and {@link #changePte} marks them valid.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Mprotect extends KernelPath {
     public Mprotect(Core k) {
@@ -150,10 +153,12 @@ public class Mprotect extends KernelPath {
     /** Checks the preconditions for changing the next PTE or PMD. */
     public @Nullable Rejection canChangePte(int mm) {
         Rejection rejection = k.guards.inCall(mm, CallKind.PROTECTING);
+        // After clearTags, this call holds the tag lock of the page itself, so no further check is needed.
         if (rejection != null || k.calls.clearing(mm)) {
             return rejection;
         }
         @VpnNo int va = k.calls.va(mm);
+        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, va);
         for (int i = 0; i < pages; i++) {
             if (k.mapping.waitsForTags(newPte(mm, Ids.vpn(va + i)))) {
@@ -183,7 +188,8 @@ public class Mprotect extends KernelPath {
             old = k.mms.tables().modifyProtStart(mm, va, 1);
             target = PteCodec.withFlagsOf(target, old);
         }
-        // A target of NONE means that the PTE maps no ordinary page.
+        // A target of NONE means that the PTE maps no ordinary page. sawUntagged means that this call has tested
+        // PG_mte_tagged in an earlier step, and found it clear.
         if (k.calls.sawUntagged(mm)) {
             resumeTagInit(mm, va, old, target);
         } else if (target != PteCodec.NONE) {
@@ -203,6 +209,7 @@ public class Mprotect extends KernelPath {
      */
     private void resumeTagInit(int mm, @VpnNo int va, long old, long pte) {
         @PfnNo int pfn = PteCodec.pfn(pte);
+        // Run both halves of the initialisation, clearing the tags and setting the PTE, with that stale view.
         k.tagAccess.staleFlags().resume(pfn, () -> k.arch.clearTags(pfn), () -> commit(mm, va, old, pte));
     }
 

@@ -27,6 +27,9 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * </ol>
  *
  * <p>If a page table cannot be allocated, the call rolls back: it moves the PTEs back in the same way.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Mremap extends KernelPath {
     public Mremap(Core k) {
@@ -48,6 +51,7 @@ public class Mremap extends KernelPath {
             splitHuge(mm, va, len, size, to);
             removeVmas(mm, to, size);
             removeVmas(mm, va + size, len - size);
+            // Record the call. It has no next PTE to move (NO_VPN) until the destination is empty.
             k.calls.move(mm, va, len, to, size, Ids.NO_VPN, /* back= */ false);
             startIfClear(mm);
         } else if (size < len) {
@@ -67,6 +71,7 @@ public class Mremap extends KernelPath {
         if (!k.guards.inRange(inPlace ? va : to, size)) {
             return Rejection.OUT_OF_RANGE;
         }
+        // The old and the new range must not overlap.
         if (!inPlace && to < va + len && va < to + size) {
             return Rejection.OVERLAPS;
         }
@@ -78,7 +83,8 @@ public class Mremap extends KernelPath {
         if (fileOffset >= 0 && !k.guards.inFile(fileOffset, size)) {
             return Rejection.OUT_OF_RANGE;
         }
-        // The pages that are kept must be one VMA. A private VMA (offset -1) can be compared a run at a time.
+        // The pages that are kept must be one VMA. In a private VMA (offset -1) only the flags must agree, and
+        // vmaRunLength counts the leading pages for which they do. The loop checks the remaining pages.
         int keptPages = Math.min(len, size);
         int knownInVma = fileOffset < 0 ? k.mms.vmaRunLength(mm, va, keptPages) : 1;
         for (int i = va + knownInVma; i < va + keptPages; i++) {
@@ -112,6 +118,7 @@ public class Mremap extends KernelPath {
         k.pmd.splitAcross(mm, va, Ids.vpn(va + len - 1));
         k.pmd.splitAcross(mm, va, last);
         int pmdPages = 1 << k.geometry.order();
+        // A PMD mapping can move whole only by a multiple of its size.
         boolean misaligned = ((to - va) & (pmdPages - 1)) != 0;
         for (int at = va; at <= last && misaligned; at++) {
             if (k.mms.isPmdMapped(mm, at)) {
@@ -134,6 +141,7 @@ public class Mremap extends KernelPath {
         if (count > 0) {
             k.mms.setVmas(mm, Ids.vpn(first), count, flags);
         }
+        // Only a shared VMA has file offsets.
         for (int i = first; i < first + count && fileOffset >= 0; i++) {
             k.mms.setOffset(mm, Ids.vpn(i), fileOffset + distance + i - first);
         }
@@ -146,6 +154,7 @@ public class Mremap extends KernelPath {
         if (!k.mms.alive(mm)) {
             return ResultCode.rejected(Rejection.NO_SUCH_MM);
         }
+        // Once the call has a next PTE to move, the clearing is over.
         if (!k.calls.is(mm, CallKind.MOVING) || k.calls.next(mm) != Ids.NO_VPN) {
             return ResultCode.rejected(Rejection.NO_SUCH_CALL);
         }
@@ -200,6 +209,7 @@ public class Mremap extends KernelPath {
         }
         @VpnNo int from = k.calls.next(mm);
         @VpnNo int to = Ids.vpn(k.calls.to(mm) + from - k.calls.va(mm));
+        // pages is 1 for a PTE, and the size of the THP for a PMD mapping.
         int pages = k.mms.pages(mm, from);
         if (pages > 1) {
             k.pmd.move(mm, from, to);
@@ -216,6 +226,7 @@ public class Mremap extends KernelPath {
         long cleared = k.mms.clearPte(mm, from);
         long pte = cont ? PteCodec.withCont(cleared) : cleared;
         k.mms.setPte(mm, to, pte);
+        // Note that a page pinned at the old address is no longer mapped there.
         k.mms.displacePin(mm, from);
         k.arch.movePte(mm, from, to, pte);
     }

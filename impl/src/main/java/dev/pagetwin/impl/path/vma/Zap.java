@@ -16,6 +16,9 @@ import dev.pagetwin.spec.id.ZapReason;
 /**
  * {@code zap_pte_range}, the second half of munmap, exit and {@code MADV_DONTNEED}. {@link #begin} records the range in
  * {@code k.calls}. Each {@link #zap} then clears one PTE and releases its page or slot, until the range is empty.
+ *
+ * <p>{@code k} is the kernel's state ({@link Core}). A method that returns a {@code Rejection} returns null if its
+ * preconditions hold. Small protected methods exist so that a seeded bug can override them.
  */
 public class Zap extends KernelPath implements Zapper {
     public Zap(Core k) {
@@ -29,6 +32,7 @@ public class Zap extends KernelPath implements Zapper {
             return ResultCode.rejected(rejection);
         }
         @VpnNo int va = k.mms.firstPopulated(mm, k.calls.va(mm), k.calls.last(mm));
+        // No PTE is left if reclaim has cleared the last ones meanwhile.
         if (va != Ids.NO_VPN) {
             zapPteOrPmd(mm, va, k.calls.reason(mm));
         }
@@ -70,6 +74,7 @@ public class Zap extends KernelPath implements Zapper {
 
     /** Releases the process's pins, as closing its files on exit does. */
     protected void unpinAll(int mm) {
+        // The scan stops early once no pin is left.
         for (int va = 0; va <= k.mms.lastVa() && !k.mms.noPins(); va++) {
             if (k.mms.pin(mm, Ids.vpn(va)) != Ids.NO_PFN) {
                 k.release.unpin(mm, Ids.vpn(va));
@@ -81,6 +86,7 @@ public class Zap extends KernelPath implements Zapper {
     protected void zapOnePte(int mm, @VpnNo int va, ZapReason reason) {
         k.arch.zapPte(mm, va, k.mms.pte(mm, va));
         long pte = clear(mm, va, reason);
+        // Note that a page pinned at this address is no longer mapped here.
         k.mms.displacePin(mm, va);
         if (PteCodec.isPresent(pte)) {
             zapPresent(pte, PteCodec.pfn(pte));

@@ -39,7 +39,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 @Operation(kernel = "sys_mremap", by = PROGRAM, text = "{mm}: mremap on {va}")
 public record Mremap(
         MmId mm, Va va, int len, int size, @Nullable Va to) implements Op {
-    // This record is the step that begins the call. A move then keeps its progress in a Call.Moving.
+    // This step begins the call; a move keeps its progress in a Call.Moving. A guard returns null to allow its step.
     @Override
     public @Nullable Rejection guard(Machine m) {
         Rejection rejection = Guards.canBeginRangeCall(m, mm, va, len);
@@ -89,7 +89,7 @@ public record Mremap(
             return Outcome.ok(Zap.begin(m, mm, va.plus(size), Guards.last(va, len), ZapReason.MUNMAP));
         }
         Vma vma = m.mm(mm).vmas().at(va);
-        return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, len));
+        return Outcome.ok(withVmas(m, mm, va.plus(len), size - len, vma, /* from= */ len));
     }
 
     /**
@@ -115,7 +115,7 @@ public record Mremap(
         Machine out = PmdMappings.splitAcross(m, mm, call.to(), Guards.last(call.to(), size));
         out = PmdMappings.splitAcross(out, mm, va, Guards.last(va, len));
         out = PmdMappings.splitAcross(out, mm, va, call.lastMoved());
-        int distance = call.to().index() - va.index();
+        int distance = call.to().index() - va.index(); // must be a multiple of the PMD size to keep a PMD
         if (!Bounds.aligned(distance, m.bounds().order(), Integer.MAX_VALUE)) {
             for (Va page = va; page.index() <= call.lastMoved().index(); page = page.plus(1)) {
                 out = PmdMappings.split(out, mm, page);
@@ -129,7 +129,7 @@ public record Mremap(
         if (nextPteToClear(m, mm, call) != null) {
             return m.withCall(mm, call);
         }
-        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), 0);
+        Machine out = withVmas(m, mm, call.to(), call.size(), m.mm(mm).vmas().at(call.from()), /* from= */ 0);
         return advance(out, mm, call, call.from());
     }
 
@@ -183,7 +183,7 @@ public record Mremap(
                 return NO_SUCH_MM;
             }
             Moving call = moveInProgress(m, mm);
-            return call == null || call.next() != null ? NO_SUCH_CALL : null;
+            return call == null || call.next() != null ? NO_SUCH_CALL : null; // next() is set once the clearing is done
         }
 
         @Override
@@ -212,7 +212,7 @@ public record Mremap(
             if (call == null || call.next() == null) {
                 return NO_SUCH_CALL;
             }
-            return table.injects() && call.back() ? CANNOT_FAIL : null;
+            return table.injects() && call.back() ? CANNOT_FAIL : null; // a rollback cannot fail again
         }
 
         @Override
@@ -224,7 +224,7 @@ public record Mremap(
             }
             Va from = Guards.guaranteed(call.next());
             Mm space = m.mm(mm);
-            Leaf leaf = space.leaves().get(from);
+            Leaf leaf = space.leaves().get(from); // the PMD mapping that starts here, or null
             Mm moved = leaf == null ? space : space.withoutLeaf(from).withLeaf(call.target(from), leaf);
             List<Va> pages = space.pagesAt(from);
             for (Va page : pages) {
@@ -239,7 +239,7 @@ public record Mremap(
             if (pte == null) {
                 return space;
             }
-            Content stored = space.ghost().get(from);
+            Content stored = space.ghost().get(from); // null for a shmem page
             Mm moved = space.withoutPte(from).withPte(to, pte).withPinDisplaced(from);
             return stored == null
                     ? moved

@@ -27,6 +27,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  */
 @Operation(kernel = "zap_pte_range", ends = CALL, text = "a PTE of {mm} is zapped")
 public record Zap(MmId mm) implements Op {
+    // To zap is to clear a PTE for munmap, exit or MADV_DONTNEED. A Call.Zapping records the range. guard returns null
+    // if the step can be taken in state m. step returns the result and the next state.
     @Override
     public @Nullable Rejection guard(Machine m) {
         if (!m.alive(mm)) {
@@ -40,6 +42,7 @@ public record Zap(MmId mm) implements Op {
         Mm space = m.mm(mm);
         Zapping call = m.call(mm, Zapping.class);
         Va va = space.firstPopulated(call.first(), call.last());
+        // va is null if reclaim has cleared the remaining PTEs meanwhile.
         return Outcome.ok(finishIfDone(va == null ? m : zapPteOrPmd(m, mm, va, call.reason()), mm, call));
     }
 
@@ -80,7 +83,10 @@ public record Zap(MmId mm) implements Op {
         return cached == null ? out : Release.putAfterUnmap(out, cached);
     }
 
-    /** Starts a zap: removes the VMAs (except for {@code MADV_DONTNEED}) and resets unpopulated pages. */
+    /**
+     * Starts a zap: removes the VMAs (except for {@code MADV_DONTNEED}) and updates the expected content of the pages
+     * that have no PTE.
+     */
     public static Machine begin(Machine m, MmId mm, Va first, Va last, ZapReason reason) {
         Machine split = PmdMappings.splitAcross(m, mm, first, last);
         Mm space = split.mm(mm);
@@ -99,7 +105,8 @@ public record Zap(MmId mm) implements Op {
 
     /**
      * Updates the expected content (ghost) of a zapped page, which is what the process must read there. A private page
-     * reads as zero after {@code MADV_DONTNEED}, and has none once it is unmapped. shmem keeps its content.
+     * reads as zero after {@code MADV_DONTNEED}, and has no expected content once it is unmapped. shmem keeps its
+     * content.
      */
     public static Mm resetExpectedContent(Machine m, Mm space, Va va, ZapReason reason) {
         Vma vma = space.vmas().get(va);
