@@ -8,8 +8,8 @@ import org.checkerframework.checker.nullness.qual.MonotonicNonNull;
  * without the kind that it looks for. There are counters for each <em>block</em> of 512 PTEs, and for each
  * <em>group</em> of 128 blocks. {@link PageTables} reports every write, and {@code RepCheck} recounts.
  *
- * <p>Each block or group has four consecutive counters, indexed by kind. The one for {@link #EMPTY} is updated like the
- * others, to save a branch, but means nothing and is never read. Throughout, {@code at} is the index of a PTE.
+ * <p>Each block or group has four consecutive counters, indexed by kind. The counter for {@link #EMPTY} is updated like
+ * the others, to save a branch, but means nothing and is never read. Throughout, {@code at} is the index of a PTE.
  */
 final class PteCounts {
     /** The kind of {@code pte_none}. */
@@ -21,7 +21,7 @@ final class PteCounts {
     static final int SWAP = 2;
     static final int MIGRATION = 3;
 
-    /** With the masks below, forms the sets of kinds that a scan looks for. */
+    /** A set of kinds is a bit mask, with one bit for each kind. A scan takes the set that it looks for. */
     static final int MAPPED_MASK = 1 << MAPPED;
 
     static final int SWAP_MASK = 1 << SWAP;
@@ -44,6 +44,7 @@ final class PteCounts {
     private @MonotonicNonNull PteCounts recounted;
 
     PteCounts(int words) {
+        // Both divisions round up.
         int blockCount = ((words - 1) >> BLOCK_SHIFT) + 1;
         int groupCount = ((words - 1) >> GROUP_SHIFT) + 1;
         blocks = new short[blockCount << KIND_BITS];
@@ -65,20 +66,30 @@ final class PteCounts {
         int from = kind(oldPte);
         int to = kind(newPte);
         if (from != to) {
-            changeKind(at, from, to, 1);
+            changeKind(at, from, to, /* count= */ 1);
         }
     }
 
     /** Accounts for {@code count} PTEs of one block changing kind. */
     void changeKind(int at, int from, int to, int count) {
-        int block = (at >> BLOCK_SHIFT) << KIND_BITS;
-        int group = (at >> GROUP_SHIFT) << KIND_BITS;
+        int block = firstCounterOfBlock(at);
+        int group = firstCounterOfGroup(at);
         blocks[block | from] -= (short) count;
         blocks[block | to] += (short) count;
         groups[group | from] -= count;
         groups[group | to] += count;
     }
 
+    /** The index in {@link #blocks} of the four counters for a PTE. OR it with a kind to select a counter. */
+    private static int firstCounterOfBlock(int at) {
+        return (at >> BLOCK_SHIFT) << KIND_BITS;
+    }
+    
+    /** The index in {@link #groups} of the four counters for a PTE. */
+    private static int firstCounterOfGroup(int at) {
+        return (at >> GROUP_SHIFT) << KIND_BITS;
+    }
+    
     /** Recounts all PTEs. */
     void recount(long[] words) {
         Arrays.fill(blocks, (short) 0);
@@ -104,11 +115,13 @@ final class PteCounts {
     int skipEmptyBlocks(int from, int end, int kinds) {
         int at = from;
         while (at <= end) {
-            int group = (at >> GROUP_SHIFT) << KIND_BITS;
-            int block = (at >> BLOCK_SHIFT) << KIND_BITS;
+            int group = firstCounterOfGroup(at);
+            int block = firstCounterOfBlock(at);
             if (!hasAnyOf(groups[group | MAPPED], groups[group | SWAP], groups[group | MIGRATION], kinds)) {
+                // Skip to the start of the next group.
                 at = ((at >> GROUP_SHIFT) + 1) << GROUP_SHIFT;
             } else if (!hasAnyOf(blocks[block | MAPPED], blocks[block | SWAP], blocks[block | MIGRATION], kinds)) {
+                // Skip to the start of the next block.
                 at = ((at >> BLOCK_SHIFT) + 1) << BLOCK_SHIFT;
             } else {
                 return at;
@@ -130,13 +143,15 @@ final class PteCounts {
         recounted = actual;
         actual.recount(words);
         for (int i = 0; i < blocks.length; i++) {
-            if (i % (1 << KIND_BITS) != EMPTY && blocks[i] != actual.blocks[i]) {
+            int kind = i % (1 << KIND_BITS);
+            if (kind != EMPTY && blocks[i] != actual.blocks[i]) {
                 return "block " + (i >> KIND_BITS) + " of the page tables: counts " + blocks[i] + ", has "
                         + actual.blocks[i];
             }
         }
         for (int i = 0; i < groups.length; i++) {
-            if (i % (1 << KIND_BITS) != EMPTY && groups[i] != actual.groups[i]) {
+            int kind = i % (1 << KIND_BITS);
+            if (kind != EMPTY && groups[i] != actual.groups[i]) {
                 return "group " + (i >> KIND_BITS) + " of the page tables: counts " + groups[i] + ", has "
                         + actual.groups[i];
             }

@@ -2,8 +2,10 @@ package dev.pagetwin.impl.page;
 
 /**
  * Tests and updates a <em>word</em>, the packed {@code struct page} that {@link FrameWords} lays out, for the fast
- * loops of the bulk operations. One comparison tests several fields, and one addition changes both counts. A predicate
- * accepts only the common case. For any other, the caller falls back to {@link Frames}.
+ * loops of the bulk operations. A bulk operation is a whole system call over many pages, and its fast loops avoid a
+ * method call for each field. One comparison tests several fields, and one addition changes both counts, the refcount
+ * and the mapcount. A predicate accepts only the common case. For any other case, the caller falls back to
+ * {@link Frames}.
  */
 public final class FrameWord {
     static final int ALLOCATED = 1;
@@ -26,7 +28,7 @@ public final class FrameWord {
     /** One reference and one mapping. */
     private static final long ONE_OF_EACH_COUNT = FrameWords.ONE_REFERENCE + FrameWords.ONE_MAPPING;
 
-    /** All bits of a count but the lowest: one of them is set if there are two or more. */
+    /** All bits of a count but the lowest: one of these bits is set exactly if the count is 2 or more. */
     private static final long SEVERAL_REFERENCES = 0xfeL << FrameWords.REFCOUNT_SHIFT;
 
     private static final long SEVERAL_MAPPINGS = 0xfeL << FrameWords.MAPCOUNT_SHIFT;
@@ -67,6 +69,7 @@ public final class FrameWord {
 
     /** Whether the page is order-0, outside the swap cache, and referenced only by one PTE. */
     public static boolean isSole(long word) {
+        // The order and slot fields must be 0, and both counts must be 1.
         return (word & (LARGE_OR_CACHED | FrameWords.COUNTS)) == ONE_OF_EACH_COUNT;
     }
 
@@ -89,8 +92,12 @@ public final class FrameWord {
         return FrameWords.ORDER | (exposesTags ? MTE_TAGGED : 0) | (writable ? ANON_EXCLUSIVE : 0);
     }
 
-    /** Whether the page is order-0, and tagged and exclusive where the {@link #requiredBits} mask requires it. */
+    /**
+     * Whether the page is order-0, and has each of the flags {@code MTE_TAGGED} and {@code ANON_EXCLUSIVE} that is in
+     * the {@link #requiredBits} mask.
+     */
     public static boolean hasRequiredBits(long word, long requiredBits) {
+        // Within the mask, the two flags must be set and the order field must be 0.
         return (word & requiredBits) == (requiredBits & (MTE_TAGGED | ANON_EXCLUSIVE));
     }
 
@@ -131,6 +138,6 @@ public final class FrameWord {
 
     /** The page's data. */
     public static int data(long word) {
-        return (int) (word >>> FrameWords.DATA_SHIFT) & 15;
+        return (int) ((word & FrameWords.DATA) >>> FrameWords.DATA_SHIFT);
     }
 }

@@ -20,16 +20,16 @@ import org.eclipse.collections.impl.map.mutable.primitive.IntIntHashMap;
  *   <tr><td>36 to 63</td><td>swap cache slot plus 1, or 0</td></tr>
  * </table>
  *
- * <p>A frame that was never used is 0. Only this class updates the overflow markers and maps; {@code FrameWordsTest}
- * compares all fields with plain integers.
+ * <p>The word of a frame that was never used is 0. Only this class updates the overflow markers and maps;
+ * {@code FrameWordsTest} compares all fields with plain integers.
  */
 final class FrameWords {
     /** The highest slot that fits in the field. */
     static final int LAST_SLOT = (1 << 28) - 2;
 
     /**
-     * The position of {@code _refcount}. As the argument {@code countShift}, this or {@link #MAPCOUNT_SHIFT} selects a
-     * count.
+     * The position of {@code _refcount}. The methods for counts take an argument {@code countShift}: this constant
+     * selects the refcount, and {@link #MAPCOUNT_SHIFT} selects the mapcount.
      */
     static final int REFCOUNT_SHIFT = 20;
 
@@ -49,7 +49,10 @@ final class FrameWords {
     static final int SLOT_SHIFT = 36;
     static final long SLOT = -1L << SLOT_SHIFT;
 
-    /** The mask of a count's field. As the field's value, it means that the count is in an overflow map. */
+    /**
+     * The highest value of a count's 8-bit field. It means that the real count is in an overflow map. Since all its
+     * bits are set, it also serves as the field's mask.
+     */
     private static final int OVERFLOWED = 255;
 
     private static final int[] COUNT_SHIFTS = {REFCOUNT_SHIFT, MAPCOUNT_SHIFT};
@@ -104,6 +107,7 @@ final class FrameWords {
 
     /** The slot, or {@link Ids#NO_SLOT}. */
     int slot(int pfn) {
+        // The field holds the slot plus 1, so an empty field gives -1, which is NO_SLOT.
         return (int) (words[pfn] >>> SLOT_SHIFT) - 1;
     }
 
@@ -153,6 +157,7 @@ final class FrameWords {
         int field = countField(words[pfn], countShift);
         int sum = field + delta;
         if (field == OVERFLOWED || sum < 0 || sum >= OVERFLOWED) {
+            // The old or the new count does not fit in the field, so go through the overflow map.
             sum = count(pfn, countShift) + delta;
             setCount(pfn, countShift, sum);
         } else {
@@ -169,6 +174,7 @@ final class FrameWords {
     /** Clears all bits outside {@code kept}, which must exclude both counts. */
     void keepOnly(int pfn, long kept) {
         if (!countsFitInline(words[pfn])) {
+            // A count may be in an overflow map. Setting it to 0 removes it from there.
             setCount(pfn, REFCOUNT_SHIFT, 0);
             setCount(pfn, MAPCOUNT_SHIFT, 0);
         }

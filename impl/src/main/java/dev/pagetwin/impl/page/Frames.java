@@ -19,8 +19,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * valid.
  *
  * <p>A folio is 2^order aligned frames. Its head page holds the refcount, lock, dirty flag and swap cache slot, and
- * accessors redirect tail pages to it. Slots and migration destinations are offset by the page's index in the folio.
- * Mapcounts, data and tags are per page.
+ * accessors redirect tail pages to it. For tail page number i, the swap slot is the head's slot plus i, and the
+ * migration destination is the head's destination plus i. Mapcounts, data and tags are per page.
  *
  * <p>Every whole-page tag write and every setting of {@code PG_mte_tagged} is reported to the listener.
  */
@@ -80,7 +80,7 @@ public final class Frames {
         granules = geometry.granules();
         frames = new FrameWords(n);
         words = frames.words;
-        pincount = new SparseIntArray(n, 0);
+        pincount = new SparseIntArray(n, /* defaultValue= */ 0);
         migrationTo = new SparseIntArray(n, Ids.NO_PFN);
         tags = new TagMemory(geometry);
         regions = geometry.regions();
@@ -106,6 +106,7 @@ public final class Frames {
         if (listener != null) {
             listener.allocated(pfn);
         }
+        // Clear the data and both counts, and keep everything else.
         frames.keepOnly(pfn, ~(FrameWords.DATA | FrameWords.COUNTS));
         words[pfn] |= ALLOCATED | FrameWords.ONE_REFERENCE;
         setData(pfn, 0);
@@ -119,12 +120,14 @@ public final class Frames {
         frames.setOrder(pfn, order);
         for (int i = 1; i < (1 << order); i++) {
             frames.setOrder(pfn + i, order);
+            // A tail page has no refcount of its own.
             frames.setCount(pfn + i, FrameWords.REFCOUNT_SHIFT, 0);
         }
     }
 
     /**
-     * Splits a folio to this order. Each new folio has one isolation reference, plus one per page if in the swap cache.
+     * Splits a folio to this order. Each new folio gets one reference for the task that has isolated it. If the folio
+     * is in the swap cache, it also gets one reference for each of its pages.
      */
     public void split(@PfnNo int pfn, int order) {
         int size = 1 << order;
@@ -148,7 +151,7 @@ public final class Frames {
 
     /** The folio's head page, or the frame itself if it is free. */
     public @PfnNo int head(@PfnNo int pfn) {
-        // A folio is aligned to its size, so rounding down finds the head.
+        // A folio is aligned to its size, so clearing the low "order" bits of the PFN finds the head.
         return Ids.pfn(pfn & (-1 << frames.order(pfn)));
     }
 
@@ -325,6 +328,7 @@ public final class Frames {
 
     /** Whether the migration destination has replaced the folio. */
     public boolean moved(@PfnNo int pfn) {
+        // On a destination, the same bit means EMPTY.
         return has(head(pfn), MOVED) && lock(pfn) != FolioLock.DESTINATION;
     }
 
@@ -444,6 +448,7 @@ public final class Frames {
     }
 
     private void corruptTags(@PfnNo int pfn) {
+        // Only the tags of a tagged page are valid, so only they can be corrupted.
         for (int granule = 0; tagged(pfn) && granule < granules; granule++) {
             tags.set(pfn, granule, GARBAGE);
         }
@@ -533,7 +538,9 @@ public final class Frames {
         }
     }
 
-    /** Whether {@code PG_mte_lock} alone is set, so that others wait. */
+    /**
+     * Whether {@code PG_mte_lock} is set but {@code PG_mte_tagged} is not yet. Other tasks must then wait for the tags.
+     */
     public boolean tagsLocked(@PfnNo int pfn) {
         return (words[pfn] & MTE_BITS) == MTE_LOCK;
     }
@@ -566,6 +573,7 @@ public final class Frames {
         tags.save(out);
         out.put(reserved);
         if (listener != null) {
+            // The listener tracks dirty cache lines, which are part of the machine's state.
             listener.save(out);
         }
     }

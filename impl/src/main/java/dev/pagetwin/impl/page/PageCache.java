@@ -62,6 +62,7 @@ public final class PageCache {
         return index.length() == 0 ? NO_OFFSET : index.get(pfn);
     }
 
+    /** Whether the page is in the page cache. */
     public boolean holds(@PfnNo int pfn) {
         return offset(pfn) != NO_OFFSET;
     }
@@ -101,8 +102,10 @@ public final class PageCache {
     /** Describes an inconsistency in the page cache, or returns an empty string. */
     public String malformed(Geometry geometry) {
         for (int i = 0; i < entries.length; i++) {
+            // The PFN or the slot, without the bit that says which it is.
             int number = entries[i] >> 1;
-            if (entries[i] < HOLE || (!hole(i) && number >= (isSwapEntry(i) ? geometry.slots() : geometry.frames()))) {
+            int limit = isSwapEntry(i) ? geometry.slots() : geometry.frames();
+            if (entries[i] < HOLE || (!hole(i) && number >= limit)) {
                 return "offset " + i + ": PFN or slot out of range";
             }
             if (page(i) != Ids.NO_PFN && index.get(page(i)) != i) {

@@ -15,8 +15,8 @@ import java.util.Objects;
  *
  * <p>A large kernel stores only one tag for a <em>uniform</em> page, whose granules all have that tag. Any other page
  * has a <em>slab object</em>: a numbered piece of a large byte array (a <em>chunk</em>) with all its tags. The object
- * is allocated at the first differing tag. It is freed when a write of the whole page, or of its last granule, leaves
- * the page uniform. Free objects form a list, linked through their first bytes.
+ * is allocated when a granule first gets a different tag. It is freed when a write of the whole page, or of its last
+ * granule, leaves the page uniform. Free objects form a list, linked through their first bytes.
  */
 public final class TagMemory {
     /** The maximum size of the flat array in bytes. */
@@ -40,7 +40,7 @@ public final class TagMemory {
     private final int frames;
     private final boolean isFlat;
 
-    /** The packed tags of all frames in the flat form. Empty in the other form, which the remaining fields serve. */
+    /** The packed tags of all frames in the flat form. Empty in a large kernel, which uses the fields below instead. */
     private final byte[] flat;
 
     /** For each frame: the number of its slab object, or a negative {@link #uniformEntry} if the page is uniform. */
@@ -75,7 +75,7 @@ public final class TagMemory {
         uniformPages = new byte[isFlat ? 0 : TAG_VALUES][tagBytes];
         for (int tag = 0; tag < uniformPages.length; tag++) {
             for (int granule = 0; granule < granules; granule++) {
-                NibbleTags.set(uniformPages[tag], 0, granule, tag);
+                NibbleTags.set(uniformPages[tag], /* base= */ 0, granule, tag);
             }
         }
         int objectsPerChunk = Integer.highestOneBit(Math.max(1, CHUNK_BYTES / tagBytes));
@@ -115,6 +115,7 @@ public final class TagMemory {
             // The page is not uniform with this tag already, so it needs a slab object.
             int object = initialisedObjectFor(pfn);
             NibbleTags.set(chunk(object), offsetInChunk(object), granule, tag);
+            // The comparison reads the whole page, so look for a uniform page only after the last granule.
             if (granule == granules - 1 && isUniform(chunk(object), offsetInChunk(object), tag & TAG_MASK)) {
                 makeUniform(pfn, tag & TAG_MASK);
             }
@@ -151,7 +152,7 @@ public final class TagMemory {
         if (isFlat) {
             Arrays.fill(flat, pfn * tagBytes, (pfn + 1) * tagBytes, (byte) 0);
         } else {
-            makeUniform(pfn, 0);
+            makeUniform(pfn, /* tag= */ 0);
         }
     }
 
@@ -171,7 +172,7 @@ public final class TagMemory {
     private void makeUniform(@PfnNo int pfn, int tag) {
         int object = objectOrTag[pfn];
         objectOrTag[pfn] = uniformEntry(tag);
-        if (object >= 0) {
+        if (!isUniformEntry(object)) {
             setNextFree(object, firstFreeObject);
             firstFreeObject = object;
         }
@@ -188,7 +189,8 @@ public final class TagMemory {
     }
 
     private int offsetInChunk(int object) {
-        return (object & ((1 << chunkShift) - 1)) * tagBytes;
+        int indexInChunk = object & ((1 << chunkShift) - 1);
+        return indexInChunk * tagBytes;
     }
 
     /** The frame's slab object, allocated and filled with its tags if needed. */
@@ -209,7 +211,7 @@ public final class TagMemory {
         return objectOrTag[pfn];
     }
 
-    /** Takes an object from the free list, or else the next unused one, which may need a new chunk. */
+    /** Takes an object from the free list, or else the next unused object, which may need a new chunk. */
     private int allocateObject() {
         if (firstFreeObject != NO_OBJECT) {
             int object = firstFreeObject;
@@ -254,6 +256,7 @@ public final class TagMemory {
         int inUse = 0;
         for (int pfn = 0; pfn < objectOrTag.length; pfn++) {
             int object = objectOrTag[pfn];
+            // The entries from -16 to -1 are valid: they stand for uniform pages.
             if (object < -TAG_VALUES || object >= objectCount || (object >= 0 && seen[object])) {
                 return "pfn " + pfn + ": its tag slab object is out of range or shared";
             }
