@@ -23,10 +23,10 @@ import java.util.regex.Pattern;
  * Points to the lines of a user's design that have to do with a failure, such as "last write to p0: MyTags.java:31,
  * writeTags(), in step 7". {@link FailureAdvice} prints them above the steps.
  *
- * <p>The material is the recorded calls. A <em>hook</em> is a method of the design that the kernel calls. A
- * <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags. A call is
- * {@code byUser()} if it is in the user's own code, and not in code that the design inherits. Four things are looked
- * for:
+ * <p>The lines are found in the calls that were recorded during the run. A <em>hook</em> is a method of the design that
+ * the kernel calls. A <em>service</em> is a method of the kernel that a hook calls, for example to write a PTE or tags.
+ * A call is {@code byUser()} if it is in the user's own code, and not in code that the design inherits. Four things are
+ * looked for:
  *
  * <ol>
  *   <li>if a dirty bit is lost, the first write after the racing access of another CPU;
@@ -35,16 +35,19 @@ import java.util.regex.Pattern;
  *   <li>the last write of a leaked field of the design, or else the last writes of any of its fields.
  * </ol>
  *
- * <p>Each line states a fact. None claims that the bug is there: the fix for a leak, for one, is seldom at the write.
+ * <p>Each line only says what has happened, and does not claim that the bug is there. For example, the fix for a leak
+ * is seldom at the write.
  */
 final class DesignEvidence {
-    /** The names of the services that write tags. The next two sets have those that write PTEs and page flags. */
+    /**
+     * The names of the services that write tags. The next two sets name the services that write PTEs and page flags.
+     */
     private static final Set<String> TAG_WRITES = Set.of("writeTags", "zeroTags", "copyTags");
 
     private static final Set<String> PTE_WRITES = Set.of("write", "exchange", "compareAndExchange");
     private static final Set<String> FLAG_WRITES = Set.of("setTagged", "clearTagFlags", "takeBlock", "releaseBlock");
 
-    /** More are not needed here, since the steps that follow in the report list all writes. */
+    /** The most field writes that are listed. The steps further down in the report list all writes. */
     private static final int FIELD_WRITES_SHOWN = 3;
 
     /** Limits the search for the call that breaks a monitor, which runs the monitor again for each call. */
@@ -52,7 +55,7 @@ final class DesignEvidence {
 
     /**
      * A call of a hook, and the number of its step. After the failing step, the progress check may have taken further
-     * steps to finish all calls and free all memory. Those get the next numbers.
+     * steps to finish all calls and free all memory. These further steps get the next numbers.
      */
     private record HookCall(int step, TracedCall call) {}
 
@@ -97,6 +100,7 @@ final class DesignEvidence {
         if (!failure.broken().contains(MmuRule.NO_LOST_DIRTY_BIT.title())) {
             return Optional.empty();
         }
+        // In each hook, skip the service calls before the other CPU's access.
         return hooksOfFailingStep().stream()
                 .flatMap(hook -> hook.call.services().stream().dropWhile(service -> !service.isOfOtherCpu()))
                 .filter(service -> service.byUser() && isWrite(service))
@@ -104,7 +108,10 @@ final class DesignEvidence {
                 .map(write -> "first write after the racing access: " + placeAndName(write));
     }
 
-    /** The service call of the failing step before which a monitor holds, and after which it is broken. */
+    /**
+     * Finds the service call that breaks a monitor in the failing step. The monitor holds before that call, and is
+     * broken after it.
+     */
     private Optional<String> findCallThatBreaksMonitor() {
         Monitor monitor = Monitors.ALL.stream()
                 .filter(candidate -> failure.broken().contains(candidate.name()))
@@ -118,6 +125,7 @@ final class DesignEvidence {
         int judged = 0;
         for (HookCall hook : hooksOfFailingStep()) {
             List<TracedCall> services = hook.call.services();
+            // Go through the calls from the last to the first, and give up after MAX_CALLS_JUDGED of them.
             for (int i = services.size() - 1; i >= 0 && judged++ < MAX_CALLS_JUDGED; i--) {
                 TracedCall service = services.get(i);
                 // events() is a running total, so a call has logged an event if the total has grown. The first call of
@@ -133,7 +141,10 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Whether the monitor holds before the failing step's own event with this number, and is broken after it. */
+    /**
+     * Whether the monitor holds after {@code events - 1} of the step's own events, and is broken after {@code events}
+     * of them. See {@link #isOwnEvent}.
+     */
     private boolean startsToBreak(Monitor monitor, int events) {
         return events > 0 && isBroken(monitor, events) && !isBroken(monitor, events - 1);
     }
@@ -156,7 +167,8 @@ final class DesignEvidence {
     }
 
     /**
-     * Whether the step's own code has caused the event. The others come from another CPU, or describe the final state.
+     * Whether the step's own code has caused the event. All other events come from another CPU, or describe the final
+     * state.
      */
     private static boolean isOwnEvent(HardwareEvent event) {
         return !(event instanceof HardwareEvent.Marked
@@ -182,7 +194,10 @@ final class DesignEvidence {
         return Optional.empty();
     }
 
-    /** Whether a design's own description of a leak has this field, and not just a longer path that contains it. */
+    /**
+     * Whether a design's description of a leak names exactly this field. For example, {@code saved} does not match
+     * {@code saved[3]} or {@code pool.saved}.
+     */
     private static boolean mentions(String text, String field) {
         String notAfterNameOrDot = "(?<![\\w.])";
         String notBeforeNameOrIndex = "(?![\\w\\[])";
@@ -198,7 +213,8 @@ final class DesignEvidence {
     }
 
     /**
-     * Takes the first page or PTE among the differences that the failing step has written, and finds its last write.
+     * Goes through the pages and PTEs that differ from the specification. For the first that the design has written in
+     * the failing step, returns the last write.
      */
     private Optional<String> findWriteToWrongObject() {
         List<HookCall> failing = hooksOfFailingStep();
@@ -226,7 +242,8 @@ final class DesignEvidence {
     /** Whether a service call has written the PTE, the tags or the page flags at a place. */
     private static boolean writesTo(TracedCall service, StatePath place) {
         TracedCall.Operands operands = service.operands();
-        // The services that can write this kind of place: a PTE if it is in a process, else tags or page flags.
+        // Choose the services that can write this kind of place. A place in a process is a PTE. Any other place is a
+        // page's tags or its flags.
         Set<String> writers = FLAG_WRITES;
         if (place.process() != null) {
             // A write to the same address in another process does not count.
@@ -237,13 +254,13 @@ final class DesignEvidence {
         } else if (place.endsAt("tags")) {
             writers = TAG_WRITES;
         }
-        // Objects are compared by their names, such as p0 or v1. Of copyTags, only the first argument is written.
+        // Objects are compared by their names, such as p0 or v1. copyTags writes only to its first argument.
         Set<String> written = service.name().equals("copyTags") ? operands.firstArgument() : operands.symbols();
         Set<String> wrong = place.symbols();
         return writers.contains(service.name()) && isWrite(service) && !wrong.isEmpty() && written.containsAll(wrong);
     }
 
-    /** Whether the service call has written anything. A compare-and-exchange that has lost a race has not. */
+    /** Whether the service call has written anything. A compare-and-exchange that has lost a race writes nothing. */
     private static boolean isWrite(TracedCall service) {
         return TAG_WRITES.contains(service.name())
                 || (PTE_WRITES.contains(service.name()) && !service.lostRace())
@@ -251,8 +268,8 @@ final class DesignEvidence {
     }
 
     /**
-     * The field writes of the last relevant hook that has made any. A hook is relevant if it ran in or after the
-     * failing step, or was called for a slot that is now wrong.
+     * Finds the last relevant hook that has written fields, and lists these writes. A hook is relevant if it ran in or
+     * after the failing step, or was called for a slot that is now wrong.
      */
     private List<String> lastFieldWrites() {
         for (HookCall hook : hooks) {
@@ -277,7 +294,7 @@ final class DesignEvidence {
                 .anyMatch(place -> place.isInSlot() && arguments.containsAll(place.symbols()));
     }
 
-    /** The source line that has made a change. If several lines could have, names the hook instead. */
+    /** The source line that has made a change. If that line cannot be determined, names the hook instead. */
     private String placeOf(HookCall hook, FieldChange change) {
         String line = probe.findLineOfChange(hook.call.name(), change);
         if (line != null) {

@@ -13,15 +13,15 @@ import java.util.TreeMap;
 import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
- * The output of {@code explore --json}: an {@link ExploreReport} in the shape of the document. The components of this
- * record and of the nested ones are the keys.
+ * The output of {@code explore --json}: an {@link ExploreReport}, rearranged for JSON. The components of this record
+ * and of its nested records become the JSON keys.
  *
  * @param because the last line of the text report
  * @param subject what was explored
  * @param left the presets that were not explored because of an interrupt
  * @param divergence the failure, or null if there is none
  * @param file the file of that failure, or null
- * @param timing all that varies between two runs
+ * @param timing the measurements, which are the only part that varies between two runs
  */
 record ExploreJson(
         String command,
@@ -60,8 +60,8 @@ record ExploreJson(
     /**
      * The check for deadlocks and leaks.
      *
-     * @param busyStates the states from which it was tested that the calls in progress can finish
-     * @param idleStates the states from which it was tested that teardown frees all memory
+     * @param busyStates the states with calls in progress, which test that the calls can finish
+     * @param idleStates the states without calls in progress, which test that all memory can be freed
      * @param undecided the states in which the check gave up
      */
     record ProgressJson(boolean proven, long busyStates, long idleStates, long searched, long undecided) {}
@@ -69,10 +69,11 @@ record ExploreJson(
     /**
      * The search of one preset; see {@link ExplorationResult}.
      *
-     * @param together the states in which the preset's features meet on one page; null if it combines no features
+     * @param together the states in which all features of a preset such as {@code swap+fork} act on the same page; null
+     *     if the preset combines no features
      * @param levels the number of new states at each depth
      * @param stuck the states in which no operation changes anything
-     * @param otherDisagreements the failures of another kind than the one that was searched for
+     * @param otherDisagreements the failures that were ignored, because the search was for a different kind
      * @param collisionOdds the probability that a hash collision has hidden a state
      * @param limit the limit that has ended the search early, or null
      * @param taken how often each operation ran

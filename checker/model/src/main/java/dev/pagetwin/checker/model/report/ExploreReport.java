@@ -29,15 +29,15 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * The outcome of {@code pagetwin explore}, which visits every reachable state of some presets. A preset is a machine
  * size with a set of enabled operations.
  *
- * <p>This record derives the verdict. A search without a failure passes only if it has no <em>gaps</em>: it has met no
- * limit, and has reached all that its preset is meant to test; see {@link #gaps}. {@link ExploreText},
- * {@link ExploreJson} and {@link ExploreTable} format the report.
+ * <p>This record derives the verdict. A search without a failure passes only if it has no <em>gaps</em> in its
+ * coverage. It has a gap if it stopped at a limit, or missed something that its preset is meant to test; see
+ * {@link #gaps}. {@link ExploreText}, {@link ExploreJson} and {@link ExploreTable} format the report.
  *
  * <p>A <em>row</em> is the result of one preset, and is <em>exhausted</em> if its search has visited every state. A
  * design may declare conditions with {@code @Sometimes}, which at least one state must meet.
  *
  * @param subject what was explored, in words
- * @param strict whether it is a gap if an enabled operation never runs
+ * @param strict whether an enabled operation that never runs counts as a gap
  * @param rows the search of each preset, in order; only the last one can have failed
  * @param found a shortest counterexample, or null
  * @param file the file of that counterexample, or null
@@ -116,7 +116,10 @@ public record ExploreReport(
                 .toList();
     }
 
-    /** One result per preset and per gap in the search, except for the failure that has a counterexample. */
+    /**
+     * One result for each preset, and one for each gap that concerns no single preset. A failed preset is left out if
+     * its failure has a counterexample.
+     */
     public List<TestResult> tests() {
         return tests(rows.stream()
                 .filter(row -> row.failing() == null || found == null)
@@ -166,7 +169,7 @@ public record ExploreReport(
         if (row.progressUndecided() > 0) {
             gaps.add("the progress check gave up in " + Phrases.count(row.progressUndecided(), "state"));
         }
-        // The search was looking for one particular failure, and has passed over these.
+        // The search was looking for one particular failure, and has ignored failures of other kinds.
         if (row.unwanted() > 0) {
             gaps.add(Phrases.count(row.unwanted(), "divergence") + " of another kind");
         }
@@ -202,7 +205,7 @@ public record ExploreReport(
 
     // ---- parts of the printed report
 
-    /** The {@link #notes}, and one for each hardware monitor in {@link #forReview}. */
+    /** The {@link #notes}, and a further note for each hardware monitor in {@link #forReview}. */
     public List<String> allNotes() {
         return Stream.concat(notes.stream(), forReview().stream().map(HardwareRules::reviewNote))
                 .toList();
@@ -240,6 +243,7 @@ public record ExploreReport(
                 rows.stream().filter(ExplorationResult::provesProgress).toList();
         List<String> lines = new ArrayList<>();
         if (!proven.isEmpty()) {
+            // A busy state has work in progress, and an idle state has none.
             long busy = proven.stream()
                     .mapToLong(row -> row.tested(Liveness.CALLS_FINISH))
                     .sum();
@@ -267,7 +271,7 @@ public record ExploreReport(
         return ExploreJson.of(this);
     }
 
-    /** The rate of something that has happened {@code count} times in the search of a preset. */
+    /** Divides {@code count} by the seconds that the search of a preset has taken. */
     static long perSecond(long count, ExplorationResult row) {
         return row.nanos() == 0 ? 0 : Math.round(count * 1e9 / row.nanos());
     }
@@ -317,7 +321,7 @@ public record ExploreReport(
         return sum;
     }
 
-    /** The names that {@code names} gives for every preset. */
+    /** Applies {@code names} to each preset, and returns the intersection of the lists. */
     private List<String> commonToAllPresets(Function<ExplorationResult, List<String>> names) {
         List<String> common = new ArrayList<>(rows.isEmpty() ? List.of() : names.apply(rows.get(0)));
         rows.forEach(row -> common.retainAll(names.apply(row)));

@@ -31,9 +31,10 @@ final class ExploreText {
         if (!report.hasFailed()) {
             report.progress().forEach(line -> lines.addAll(Wrap.words("", line)));
             lines.add("");
-            lines.addAll(gapTable());
+            lines.addAll(neverReachedTable());
             lines.add("");
             lines.addAll(Wrap.words("never reached  ", joinOrNone(report.neverReached())));
+            // A rejection is a reason for which an operation can be refused. It is "given" if the search has seen it.
             int total = report.rejections();
             int given = total - report.rejectionsNeverGiven().size();
             lines.addAll(Wrap.words("rejections given  ", given + " of " + total));
@@ -80,7 +81,7 @@ final class ExploreText {
     }
 
     /** For each preset, the number of operations, arguments and so on that it never reached. */
-    private List<String> gapTable() {
+    private List<String> neverReachedTable() {
         Table table =
                 new Table("not reached in", ">operations", ">arguments", ">preconditions", ">races", ">rejections");
         for (ExplorationResult row : report.rows()) {
@@ -104,6 +105,7 @@ final class ExploreText {
     }
 
     private static String formatCollisionOdds(double collision) {
+        // The odds are 0 if the search keeps whole states instead of their hashes.
         return collision == 0 ? "exact" : String.format(Locale.ROOT, "%.0e", collision);
     }
 }

@@ -43,8 +43,8 @@ public final class FailureAdvice {
     private FailureAdvice() {}
 
     /**
-     * The lines below the steps of a counterexample in a file. Its paths are absolute, so that a line works in any
-     * directory.
+     * The lines to print below the steps of a counterexample that is saved in {@code file}. The replay command has
+     * absolute paths, so that it works in any directory.
      */
     public static List<String> lines(Counterexample cex, Design design, Path file) {
         List<String> lines = new ArrayList<>(relatedFiles(cex, design));
@@ -70,7 +70,7 @@ public final class FailureAdvice {
     /**
      * The command that replays a file.
      *
-     * @param design null if it is not at hand
+     * @param design the design that has failed, or null if it is not loaded
      */
     public static String replayCommand(Counterexample cex, @Nullable Design design, String file) {
         String command =
@@ -80,16 +80,17 @@ public final class FailureAdvice {
             String options = arguments.stream().map(FailureAdvice::shellQuoted).collect(Collectors.joining(" "));
             return command + (cex.compare() == Compare.STATE ? " --strict " : " ") + options;
         }
-        boolean isNamedByFile = cex.bug() != null || (design != null && isBuiltIn(design));
-        return isNamedByFile ? command : command + "  # add the options that choose " + cex.design();
+        boolean fileIdentifiesDesign = cex.bug() != null || (design != null && isBuiltIn(design));
+        return fileIdentifiesDesign ? command : command + "  # add the options that choose " + cex.design();
     }
 
     /**
-     * Like {@link #replayCommand}, for a {@code .steps} file. Such a file names no design, so the command does. If the
-     * steps came from standard input ({@code -}), the command has a placeholder for the file.
+     * Like {@link #replayCommand}, for a {@code .steps} file. A {@code .steps} file names no design, so the command has
+     * to name it. If the steps came from standard input ({@code -}), the command has a placeholder for the file.
      */
     public static String replayCommandOfSteps(Counterexample cex, Design design, String file) {
         String command = replayCommand(cex, design, file.equals("-") ? "FILE.steps" : file);
+        // A user's design is already in the command, and the reference is the default.
         if (!isBuiltIn(design) || design == Designs.reference()) {
             return command;
         }
@@ -112,6 +113,7 @@ public final class FailureAdvice {
     public static List<String> evidence(Counterexample cex, RecordedRun recording, Design design) {
         Divergence failure = cex.divergence();
         List<String> lines = new ArrayList<>();
+        // The evidence for a user's design comes from its recorded hook calls, so these calls must be traceable.
         if (design.probe().tracesCalls() && !isBuiltIn(design)) {
             if (CrashPlace.isInDesign(failure)) {
                 return thrownAt(failure);
@@ -166,7 +168,8 @@ public final class FailureAdvice {
     }
 
     /**
-     * Whether the design models a published one with known bugs. Its failure is expected, and so is no regression test.
+     * Whether the design models a published design with known bugs. Its failure is expected, so it is not worth keeping
+     * as a regression test.
      */
     private static boolean hasKnownBug(Design design) {
         return Designs.ALL.contains(design) && SeededBugs.ALL.stream().anyMatch(bug -> bug.design() == design);
@@ -211,7 +214,8 @@ public final class FailureAdvice {
     }
 
     /**
-     * The path of the launcher of this checkout or archive. The one on the PATH may be missing, or be another build.
+     * The path of the launcher of this checkout or archive. A {@code pagetwin} on the PATH may be missing, or may be
+     * another build.
      */
     private static String launcher() {
         Path start = Path.of(System.getProperty("pagetwin.root", "")).toAbsolutePath();

@@ -27,7 +27,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  *
  * <ol>
  *   <li>The failing step is a read, and has returned a wrong value.
- *   <li>The counterexample has a {@link Harm}, and nothing was thrown.
+ *   <li>The counterexample has a {@link Harm} (an effect that user space can see), and nothing was thrown.
  *   <li>Otherwise the sentence is about the kernel: a broken rule, an exception, or the first field that differs.
  * </ol>
  *
@@ -46,6 +46,7 @@ public final class FailureSentence {
     public static String of(Counterexample cex) {
         Divergence failure = cex.divergence();
         Counterexample.Step last = cex.steps().get(cex.steps().size() - 1);
+        // Collect what each process has stored, so that the sentence can say "but stored 1".
         Stores stores = new Stores();
         cex.steps().forEach(step -> stores.add(step.op(), step.result()));
         String wrongResult = describeWrongResult(last, failure, stores);
@@ -63,7 +64,7 @@ public final class FailureSentence {
     private static String describeState(Counterexample cex, String call) {
         Divergence failure = cex.divergence();
         if (failure.differences().isEmpty()) {
-            // The rule's own sentence is about all runs, and follows the steps.
+            // Only name the rule. Its full statement is general, and the report prints it below the steps.
             return CexText.sentences(cex).keySet().stream()
                     .findFirst()
                     .map(rule -> call + " breaks a rule: " + rule)
@@ -82,7 +83,7 @@ public final class FailureSentence {
         };
     }
 
-    /** Describes a failing step that is a read and has returned another value; null for any other step. */
+    /** Describes a failing step that is a read and has returned a wrong value; null for any other step. */
     private static @Nullable String describeWrongResult(Counterexample.Step step, Divergence failure, Stores stores) {
         if (!(ValueText.result(failure.implResult("")) instanceof Result.Value found)
                 || !(step.result() instanceof Result.Value expected)) {
@@ -90,20 +91,20 @@ public final class FailureSentence {
         }
         Op op = Raced.without(step.op());
         if (op instanceof Ldg ldg) {
-            boolean isOwn = stores.has(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
-            return describeRead(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), isOwn);
+            boolean storedItself = stores.has(Kind.TAGS, ldg.mm(), ldg.va(), expected.value());
+            return describeRead(ldg.mm(), "tag " + found.text(), ldg.va().symbol(), expected.text(), storedItself);
         }
         if (op instanceof Load load) {
-            boolean isOwn = stores.has(Kind.DATA, load.mm(), load.va(), expected.value());
+            boolean storedItself = stores.has(Kind.DATA, load.mm(), load.va(), expected.value());
             return describeRead(
-                    load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), isOwn);
+                    load.mm(), "the value " + found.text(), load.va().symbol(), expected.text(), storedItself);
         }
         return null;
     }
 
-    /** @param isOwn whether the process has itself stored the expected value there */
-    private static String describeRead(MmId process, String found, String place, String expected, boolean isOwn) {
-        return "process " + process + " reads " + found + " at " + place + (isOwn ? ", but stored " : " instead of ")
+    /** @param storedItself whether the process has itself stored the expected value there */
+    private static String describeRead(MmId process, String found, String place, String expected, boolean storedItself) {
+        return "process " + process + " reads " + found + " at " + place + (storedItself ? ", but stored " : " instead of ")
                 + expected;
     }
 
@@ -113,10 +114,12 @@ public final class FailureSentence {
             return describeLeak(leak);
         }
         if (harm instanceof Harm.Event event) {
-            // The consequence is left out, since it has not happened in this run.
+            // The event's text has a part before the process and a part after it. What the event could lead to is left
+            // out, since that has not happened in this run.
             return event.opening() + (event.process() == null ? "" : "process " + event.process()) + event.closing();
         }
-        // The differences are those after the failing step, so they have the values only if no further step is needed.
+        // The differences describe the state right after the failing step. They give the values that are read only if
+        // the read needs no further steps before it.
         Harm.WrongRead read = (Harm.WrongRead) harm;
         Difference page = end.steps().isEmpty() ? findPageThatIsRead(read, failure.differences()) : null;
         String withValues = page == null ? null : describeWithValues(read, page, stores);
@@ -147,12 +150,12 @@ public final class FailureSentence {
         String found = page.impl();
         String va = read.va().symbol();
         if (read.kind() == Kind.DATA) {
-            boolean isOwn = stored.matches("[0-9]{1,9}")
-                    && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
-            return describeRead(read.process(), "the value " + found, va, stored, isOwn);
+            boolean fitsInInt = stored.matches("[0-9]{1,9}");
+            boolean storedItself = fitsInInt && stores.has(Kind.DATA, read.process(), read.va(), Integer.parseInt(stored));
+            return describeRead(read.process(), "the value " + found, va, stored, storedItself);
         }
         int granule = Arrays.mismatch(stored.toCharArray(), found.toCharArray());
-        // A file cuts the tags of a large page short, perhaps before the first wrong granule.
+        // A counterexample file records only the first tags of a large page, so the first wrong granule may be missing.
         boolean isRecorded = granule >= 0
                 && granule < Math.min(stored.length(), found.length())
                 && HEX_DIGITS.matcher(stored.substring(0, granule + 1)).matches();
@@ -161,7 +164,7 @@ public final class FailureSentence {
         }
         String place = stored.length() == 1 ? va : "granule " + granule + " of " + va;
         String expected = stored.substring(granule, granule + 1);
-        boolean isOwn = stores.has(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
-        return describeRead(read.process(), "tag " + found.charAt(granule), place, expected, isOwn);
+        boolean storedItself = stores.has(Kind.TAGS, read.process(), read.va(), Integer.parseInt(expected, 16));
+        return describeRead(read.process(), "tag " + found.charAt(granule), place, expected, storedItself);
     }
 }

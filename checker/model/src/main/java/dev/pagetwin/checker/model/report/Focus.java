@@ -55,12 +55,12 @@ public record Focus(List<String> ids, List<Integer> steps) {
 
     /** All steps of a run. */
     static Focus whole(int steps) {
-        return new Focus(List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
+        return new Focus(/* ids= */ List.of(), IntStream.rangeClosed(1, steps).boxed().toList());
     }
 
     /**
-     * Chooses the objects from the failure's differences and, in a long run, from its last step. Of a long run, it then
-     * keeps the last steps, and the last few that touch each of these objects.
+     * Chooses the objects from the failure's differences and, in a long run, from its last step. A short run is shown
+     * whole. For a long run, keeps the last few steps, and for each chosen object the last few steps that touch it.
      */
     static Focus of(Bounds bounds, Design design, List<Op> ops, Divergence failure) {
         Set<String> suspects = new LinkedHashSet<>();
@@ -88,7 +88,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
 
     /**
      * Guesses the objects behind a design's own description of a leak: {@code saved[37]} is about {@code s37}. A design
-     * that saves tags at unmap keeps them by address instead of by slot, so for it the guess is {@code v37}.
+     * that saves tags at unmap keeps them by address instead of by slot. For that design the guess is {@code v37}.
      */
     private static List<String> idsInKeys(String description, Bounds bounds) {
         String prefix = bounds.profile().save() == Profile.SaveAt.UNMAP ? "v" : "s";
@@ -108,6 +108,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
      * for a user's design the run is replayed, and the arguments of its hook calls count too.
      */
     private static List<Set<String>> idsByStep(Bounds bounds, Design design, List<Op> ops) {
+        // The twin replays the run and records the hook calls. It is null if the design's calls cannot be recorded.
         TracedTwin twin = design.probe().tracesCalls() ? new TracedTwin(bounds, design, Compare.RESULTS) : null;
         List<Set<String>> idsByStep = new ArrayList<>();
         for (Op op : ops) {
@@ -147,7 +148,7 @@ public record Focus(List<String> ids, List<Integer> steps) {
                 .anyMatch(number -> ids.contains("s" + number.group()) || ids.contains("v" + number.group()));
     }
 
-    /** Whether one of these symbols is that of an object of the failure. */
+    /** Whether any of these symbols names an object that the failure is about. */
     public boolean isAbout(Collection<String> symbols) {
         return symbols.stream().anyMatch(ids::contains);
     }

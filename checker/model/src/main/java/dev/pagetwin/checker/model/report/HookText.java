@@ -32,7 +32,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * <p>A step can make thousands of calls, so routine calls, repeated reads and most rounds of a loop are left out.
  */
 public final class HookText {
-    /** A loop of more rounds is shown by its first call, its last, and a few that are about the failure. */
+    /** The most rounds of one loop that are shown; see {@link #roundsToShow}. */
     private static final int MAX_ROUNDS_SHOWN = 4;
 
     /** The most changed fields that are listed below one hook. */
@@ -43,7 +43,7 @@ public final class HookText {
 
     private static final String INDENT = "  ";
 
-    /** The pages, slots and other objects that the failure is about. Calls on those are preferred. */
+    /** The pages, slots and other objects that the failure is about. Calls on these objects are preferred. */
     private final Focus focus;
 
     /** Whether the step is the one that has failed. */
@@ -97,9 +97,11 @@ public final class HookText {
         // The checker reads every PTE after each step, so only the failing step can have read a wrong one.
         boolean showsReads =
                 failing && failure != null && !failure.differences().isEmpty();
-        // Optional hooks that the design lacks are mostly noise. For a leak they are shown in every step, since the
-        // one that should have freed the memory may come long before the failure.
+        // Calls of optional hooks that the design does not implement are mostly noise. For a leak they are shown in
+        // every step, because the missing hook that should have freed the memory may be called long before the failure.
         boolean showsMissing = failing || failure == null || DesignEvidence.isLeak(failure);
+        // Leave out repeated reads. The filters then drop PTE reads, missing hooks and routine hooks, where these add
+        // nothing.
         List<TracedCall> hooks = withoutRereads(step.hooks(), HookText::onlyReadsPtes).stream()
                 .filter(hook -> showsReads || !onlyReadsPtes(hook))
                 .filter(hook -> !hook.isMissing() || (showsMissing && hook.returnsNothing()))
@@ -121,6 +123,7 @@ public final class HookText {
     /** Drops each read whose arguments and result have been seen before. */
     private static List<TracedCall> withoutRereads(List<TracedCall> calls, Predicate<TracedCall> isRead) {
         Set<String> seen = new HashSet<>();
+        // add() returns false for a read that was seen before.
         return calls.stream()
                 .filter(call -> !isRead.test(call) || seen.add(call.text()))
                 .toList();
@@ -130,7 +133,7 @@ public final class HookText {
         return service.name().equals("read");
     }
 
-    /** Whether the call is one of the hook {@code get}, which returns a PTE, and has done nothing but read PTEs. */
+    /** Whether this is a call of {@code get} (the hook that returns a PTE) that has done nothing but read PTEs. */
     private static boolean onlyReadsPtes(TracedCall hook) {
         return hook.name().equals("get")
                 && !hook.threw()
@@ -139,8 +142,8 @@ public final class HookText {
     }
 
     /**
-     * Adds the hook calls by which the checker has inspected the design after the step, if they threw or concern the
-     * failure.
+     * Adds <em>queries</em>: the hook calls by which the checker inspects the design after the step. A query is shown
+     * only if it has thrown, or if it concerns the failure.
      */
     private void addQueries(List<TracedCall> queries) {
         List<TracedCall> shown = Stream.concat(
@@ -204,8 +207,8 @@ public final class HookText {
     }
 
     /**
-     * Picks the first and the last round of a loop, and a few in between. In a long loop, those must be about the
-     * failure. A round is given by its index in {@code calls}.
+     * Picks the first and the last round of a loop, and a few in between. In a long loop, a round in between is picked
+     * only if it is about the failure. A round is given by its index in {@code calls}.
      */
     private List<Integer> roundsToShow(List<Integer> rounds, List<TracedCall> calls) {
         List<Integer> shown = new ArrayList<>(List.of(rounds.get(0), rounds.get(rounds.size() - 1)));

@@ -32,6 +32,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
 
     /**
      * The result for one bug.
+     * @param caught the result of the search; its counterexample is null if the bug was not found
      *
      * @param file the status of its counterexample file; empty if none was requested
      * @param nanos the time spent searching and shrinking
@@ -49,6 +50,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
 
     /** A table with a row for each bug. */
     public List<String> lines() {
+        // The last column has a heading only if files were requested. A heading with ">" is aligned to the right.
         String file = hasFiles() ? "file" : "";
         Table table = new Table("bug", ">steps run", ">seconds", ">found", ">shrunk", ">shortest", "breaks", file);
         for (Row row : rows) {
@@ -93,6 +95,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
     }
 
     private static int lengthBeforeShrinking(Counterexample cex) {
+        // from() is null if the counterexample records no earlier length.
         Integer from = cex.minimal().from();
         return from == null ? cex.steps().size() : from;
     }
@@ -110,7 +113,7 @@ public record HuntReport(long seed, List<Row> rows, List<String> left) {
                 new Timing(Json.seconds(rows.stream().mapToLong(Row::nanos).sum()), seconds));
     }
 
-    /** The JSON report. The components of this record and of those below are the keys. */
+    /** The JSON report. The components of this record and of the records below become the JSON keys. */
     private record Document(
             String command, String verdict, long seed, List<String> left, List<BugJson> bugs, Timing timing) {}
 

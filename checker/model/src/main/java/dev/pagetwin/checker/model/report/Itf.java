@@ -23,12 +23,13 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * Exports a run in the Informal Trace Format (ITF), the JSON format for traces of the Apalache and Quint model
  * checkers.
  *
- * <p>The trace has one state for boot and one after each step. Each has three variables: {@code action} (the step and
- * its result, in one line), {@code spec} and {@code impl} (the states of the two sides). The {@code #meta} field of a
- * state has the step again, with its arguments one by one. The private records below are the shape of the document.
+ * <p>The trace has one state for boot and one after each step. Each state has three variables: {@code action} (the step
+ * and its result, in one line), {@code spec} and {@code impl} (the states of the two sides). The {@code #meta} field of
+ * a state has the step again, with its arguments one by one. The private records below mirror the structure of the JSON
+ * document.
  *
  * <p>The library itf-py makes a Python class of each variant and record. So their names and fields must be identifiers,
- * and no keywords of Python.
+ * and must not be keywords of Python.
  */
 public final class Itf {
     private static final String FORMAT = "https://apalache-mc.org/docs/adr/015adr-trace.html";
@@ -71,6 +72,7 @@ public final class Itf {
     private static TraceState state(RecordedRun.Frame frame, List<Counterexample.Step> steps) {
         String action = "boot";
         StepMeta meta = null;
+        // A frame is the recorded state after one step. Step 0 stands for boot.
         if (frame.step() > 0) {
             Counterexample.Step step = steps.get(frame.step() - 1);
             String result = step.result().text();
@@ -120,7 +122,8 @@ public final class Itf {
                 .forEach(
                         component -> fields.put(fieldName(component.getName()), toItf(Records.get(record, component))));
         Class<?> outer = record.getClass().getEnclosingClass();
-        return outer != null && outer.isSealed() ? new Variant(record.getClass().getSimpleName(), fields) : fields;
+        boolean isCaseOfSealedType = outer != null && outer.isSealed();
+        return isCaseOfSealedType ? new Variant(record.getClass().getSimpleName(), fields) : fields;
     }
 
     /** Avoids {@code from}, which is a keyword of Python. */

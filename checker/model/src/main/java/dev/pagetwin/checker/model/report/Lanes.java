@@ -18,7 +18,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Builds a timeline, or {@link Lane}, for each object that changes during a recorded run. It describes the state after
- * each step in words (see {@link Cells}), and notes where the words for an object differ from those one step earlier.
+ * each step in words (see {@link Cells}), and notes each step that changes an object's description.
  * As text, the timeline of a swap slot may read:
  *
  * <pre>
@@ -30,6 +30,7 @@ public final class Lanes {
     /** The text report shows at most this many timelines. */
     private static final int LANES_IN_TEXT = 24;
 
+    /** The recorded states, one after each step. A "frame" here is such a state, and not a page frame. */
     private final List<RecordedRun.Frame> frames;
     private final List<Lane> lanes = new ArrayList<>();
 
@@ -43,8 +44,8 @@ public final class Lanes {
             List<Attribute> attributes = new ArrayList<>();
             for (int i = 0; i < spec.size(); i++) {
                 String specified = spec.get(i);
-                attributes.add(
-                        new Attribute(specified, impl == null || impl.get(i).equals(specified) ? null : impl.get(i)));
+                String implIfDifferent = impl == null || impl.get(i).equals(specified) ? null : impl.get(i);
+                attributes.add(new Attribute(specified, implIfDifferent));
             }
             return attributes;
         }
@@ -70,8 +71,14 @@ public final class Lanes {
     }
 
     /**
-     * Keeps at most {@code limit} timelines, in their order. It prefers those that the failure is about, then those in
-     * which the two sides differ, then those that cover many pages, and then those that changed last.
+     * Keeps at most {@code limit} timelines, in their original order. The priorities are:
+     *
+     * <ol>
+     *   <li>timelines of objects that the failure is about;
+     *   <li>timelines in which specification and implementation differ;
+     *   <li>timelines that summarise many pages;
+     *   <li>timelines with a late change.
+     * </ol>
      */
     public static List<Lane> mostRelevant(List<Lane> lanes, Focus focus, int limit) {
         // False sorts before true.
@@ -98,6 +105,7 @@ public final class Lanes {
     /** The changes in the steps that matter, as lines of at most {@value Wrap#WIDTH} characters. */
     static List<String> lines(RecordedRun recording) {
         List<Lane> changed = of(recording);
+        // The focus is the part of a long run that the report shows. Keep only the changes in its steps.
         List<Lane> inFocus = changed.stream()
                 .flatMap(lane -> lane.during(recording.focus().steps()).stream())
                 .toList();
@@ -132,6 +140,7 @@ public final class Lanes {
         for (RecordedRun.Frame frame : frames.subList(1, frames.size())) {
             view.apply(frame).forEach((object, now) -> {
                 BothSides before = latest.getOrDefault(object, now);
+                // The first test is only a cheap shortcut for the second.
                 if (!before.equals(now) && !before.attributes().equals(now.attributes())) {
                     Change change = new Change(frame.step(), before.attributes(), now.attributes());
                     changesByObject
@@ -153,9 +162,10 @@ public final class Lanes {
 
     private static Map<LaneKind.Key, BothSides> describeBothSides(
             RecordedRun.Frame frame, Function<RecordedRun.Side, Map<LaneKind.Key, List<String>>> view) {
-        RecordedRun.Side other = frame.impl();
+        RecordedRun.Side implSide = frame.impl();
         Map<LaneKind.Key, List<String>> spec = view.apply(frame.spec());
-        Map<LaneKind.Key, List<String>> impl = other == null || other == frame.spec() ? Map.of() : view.apply(other);
+        // The implementation's side is not described if it is unreadable, or the same object as the specification's.
+        Map<LaneKind.Key, List<String>> impl = implSide == null || implSide == frame.spec() ? Map.of() : view.apply(implSide);
         Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
         spec.forEach((lane, attributes) -> objects.put(lane, new BothSides(attributes, impl.get(lane))));
         return objects;
@@ -170,14 +180,14 @@ public final class Lanes {
             String tags = savedTags.get(slot);
             objects.put(
                     LaneKind.SAVED_TAGS.named(id + " tag buffer", id),
-                    new BothSides(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), null));
+                    new BothSides(List.of(tags.isEmpty() ? "none" : "present, tags " + tags), /* impl= */ null));
         }
         return objects;
     }
 
     private static Map<LaneKind.Key, BothSides> contpteBlocks(RecordedRun.Frame frame) {
         Map<LaneKind.Key, BothSides> objects = new LinkedHashMap<>();
-        ContpteLanes.blocks(frame).forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), null)));
+        ContpteLanes.blocks(frame).forEach((block, bits) -> objects.put(block, new BothSides(List.of(bits), /* impl= */ null)));
         return objects;
     }
 }

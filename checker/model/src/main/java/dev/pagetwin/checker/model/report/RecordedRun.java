@@ -24,13 +24,16 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * A replay of some steps, with all that a report may show of it: the states of specification and implementation, and
- * the calls of a user's design. A search records none of this, so a failure is run once more for its report.
+ * the calls of a user's design. A search records none of this, so a failure is run once more for its report. A
+ * {@link Frame} is a snapshot after one step, as in a film, and not a page frame.
  *
  * @param frames the states at boot and after each step; for a large run, only after the last steps
  * @param divergence the failure, or null if the replay passed
  * @param focus the steps and objects that the report shows
- * @param calls the design's hook calls, by step number. Before the first frame, only the steps of the focus have theirs
- * @param progressCheck if a user's design gets stuck or leaks after the last step, the further steps that show it
+ * @param calls the design's hook calls, by step number. For the steps before the first frame, calls are recorded only
+ *     if the step is in {@code focus}
+ * @param progressCheck the further steps that show that a user's design gets stuck or leaks after the last step;
+ *     otherwise empty
  */
 public record RecordedRun(
         List<Frame> frames,
@@ -76,7 +79,7 @@ public record RecordedRun(
 
     /** Runs the operations on the design, up to the first divergence, and records every state. */
     public static RecordedRun of(Bounds bounds, Design design, Compare compare, List<Op> ops) {
-        return replay(new TracedTwin(bounds, design, compare), ops, Focus.whole(ops.size()), 0);
+        return replay(new TracedTwin(bounds, design, compare), ops, Focus.whole(ops.size()), /* firstFrame= */ 0);
     }
 
     /** The first step whose state is recorded; 0 is boot. */
@@ -113,6 +116,7 @@ public record RecordedRun(
             boolean isShown = step > firstFrame || focus.steps().contains(step);
             CallTracer.Level level = isShown ? CallTracer.Level.DETAILS : CallTracer.Level.NOTHING;
             if (step == ops.size()) {
+                // For the last step, also record the calls by which the checker inspects the design afterwards.
                 level = CallTracer.Level.QUERIES;
             }
             TracedStep stepCalls = traced.step(op, ops.size(), level);
@@ -137,7 +141,8 @@ public record RecordedRun(
                 traced.unlessItThrows(() -> twin.implementation().words(spec));
         ImplOnlyState implOnly =
                 new ImplOnlyState(savedTags == null ? List.of() : savedTags, words == null ? Map.of() : words);
-        // The specification's states share what has not changed, and so need far less memory.
+        // If both sides are equal, keep the specification's object for both. Successive states of the specification
+        // share their unchanged parts, and so need far less memory.
         return new Frame(
                 step,
                 specSide,
@@ -151,7 +156,8 @@ public record RecordedRun(
         List<String> savedTags = new ArrayList<>();
         for (int slot = 0; slot < bounds.slots(); slot++) {
             StringBuilder tags = new StringBuilder();
-            for (int granule = 0; hiddenState.kept(slot) && granule < bounds.granules(); granule++) {
+            boolean hasSavedTags = hiddenState.kept(slot);
+            for (int granule = 0; hasSavedTags && granule < bounds.granules(); granule++) {
                 tags.append(Character.forDigit(hiddenState.savedTag(slot, granule) & 0xf, 16));
             }
             savedTags.add(RunLengths.ofTags(tags.toString()));

@@ -34,7 +34,7 @@ public final class Scope {
 
     private static final int HEADING_WIDTH = 12;
 
-    /** The headings, in order. Where room is short, the later ones lose their items. */
+    /** The headings, in order. If there are too many lines, the items of the later headings are left out first. */
     public enum Heading {
         TESTED("tested"),
         SELF_TEST("self-test"),

@@ -21,14 +21,17 @@ import java.util.stream.IntStream;
  * Below a step come the hook calls of a user's design; see {@link HookText}. The failing step is marked with {@code >}.
  *
  * <p>One call of the kernel, such as the reclaim of a page, may take several steps, between which other calls can run.
- * Its later steps are indented below its first. Step numbers start at 1.
+ * The later steps of a call are indented below its first step. Step numbers start at 1.
  */
 public final class StepsText {
-    /** The meanings begin no further right, so that one long step does not squeeze them all. */
+    /**
+     * The column of meanings starts at this position at the latest, so that one long step does not leave all meanings
+     * too little room.
+     */
     private static final int MAX_MEANING_COLUMN = 52;
 
     /** The least number of spaces between a step and its meaning. */
-    private static final int GAP = 2;
+    private static final int MIN_SPACES = 2;
 
     /** The width of the margin without the number: the mark before it, and two spaces after it. */
     private static final int MARGIN_WITHOUT_NUMBER = 4;
@@ -55,15 +58,15 @@ public final class StepsText {
         numberWidth = String.valueOf(steps.size()).length();
         int widestStep = shown.stream()
                 .mapToInt(number -> margin(number).length() + stepText(number).length())
-                .filter(width -> width + GAP <= MAX_MEANING_COLUMN)
+                .filter(width -> width + MIN_SPACES <= MAX_MEANING_COLUMN)
                 .max()
                 .orElse(0);
-        meaningColumn = widestStep + GAP;
+        meaningColumn = widestStep + MIN_SPACES;
     }
 
     /**
-     * The steps in the recording's {@link Focus}, the further steps after which the program sees the failure, and a
-     * legend.
+     * Formats three parts: the steps that the recording's {@link Focus} selects as relevant, any further steps that the
+     * program needs to see the failure, and a legend.
      */
     public static List<String> lines(Counterexample cex, RecordedRun recording) {
         Focus focus = recording.focus();
@@ -74,10 +77,10 @@ public final class StepsText {
         String indent = " ".repeat(text.numberWidth + MARGIN_WITHOUT_NUMBER) + NESTED;
         int previous = 0;
         for (int number : shown) {
-            text.addTransition(number, previous);
+            text.addRemarksAbove(number, previous);
             text.addStep(number);
             TracedStep calls = recording.calls().getOrDefault(number, TracedStep.EMPTY);
-            text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), number == failing));
+            text.lines.addAll(HookText.lines(indent, calls, focus, cex.divergence(), /* failing= */ number == failing));
             previous = number;
         }
         for (RecordedRun.LaterStep later : recording.progressCheck()) {
@@ -96,10 +99,12 @@ public final class StepsText {
     }
 
     /**
-     * Adds a remark above a step if steps are left out before it, if it is the first after the failure, or if it
-     * resumes an earlier call.
+     * Adds a remark above a step in three cases: steps are left out before it, it is the first step after the failure,
+     * or it resumes an earlier call.
+     *
+     * @param previous the number of the step that was shown last, or 0 if there is none
      */
-    private void addTransition(int number, int previous) {
+    private void addRemarksAbove(int number, int previous) {
         String indent = " ".repeat(numberWidth + MARGIN_WITHOUT_NUMBER);
         if (number > previous + 1) {
             lines.add(indent + "... " + Phrases.count(number - previous - 1, "step"));
@@ -108,7 +113,8 @@ public final class StepsText {
             lines.add(indent + "The program sees it after these steps:");
         }
         int first = firstStepOfCall.get(number - 1);
-        if (continuesCall(number) && (previous == 0 || firstStepOfCall.get(previous - 1) != first)) {
+        boolean followsStepOfSameCall = previous != 0 && firstStepOfCall.get(previous - 1) == first;
+        if (continuesCall(number) && !followsStepOfSameCall) {
             lines.add(indent + Ops.kindOf(steps.get(first).op()).path() + ", from step " + (first + 1) + ", goes on:");
         }
     }
@@ -122,7 +128,7 @@ public final class StepsText {
         List<String> call = new ArrayList<>(Wrap.words(margin(number), stepText(number)));
         String last = call.get(call.size() - 1);
         String prefix = "";
-        if (last.length() + GAP <= meaningColumn) {
+        if (last.length() + MIN_SPACES <= meaningColumn) {
             // The meaning fits beside the step. Otherwise it starts on the next line.
             prefix = call.remove(call.size() - 1);
         }

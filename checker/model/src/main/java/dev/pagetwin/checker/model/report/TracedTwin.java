@@ -41,6 +41,7 @@ final class TracedTwin {
     private final List<TracedCall> hardwareUpdates = new ArrayList<>();
 
     TracedTwin(Bounds bounds, Design design, Compare compare) {
+        // The design's probe gives access to its internals, if it is a user's design.
         tracer = design.probe().newTracer(bounds);
         Kernel kernel = tracer == null ? design.boot(bounds) : tracer.boot();
         geometry = kernel.geometry();
@@ -71,13 +72,16 @@ final class TracedTwin {
     }
 
     /**
-     * Runs and checks a step of a run of {@code length} steps, and returns its calls in as much detail as {@code level}
-     * says.
+     * Runs and checks one step, and returns the design's calls in it.
+     *
+     * @param length the number of steps in the whole run
+     * @param level how much detail to record
      */
     TracedStep step(Op op, int length, CallTracer.Level level) {
         TracedStep calls = trace(level, () -> run.replaying(length).take(op));
-        // The progress check has queried the design in later states too, so the queries would mislead.
-        return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), List.of()) : calls;
+        // A TracedStep has the step's hook calls and the checker's queries after it. A failed progress check has
+        // queried the design in later states too. These queries would mislead, so they are dropped.
+        return hasFailedProgressCheck() ? new TracedStep(calls.hooks(), /* queries= */ List.of()) : calls;
     }
 
     private boolean hasFailedProgressCheck() {
@@ -113,7 +117,7 @@ final class TracedTwin {
             step.run();
             return level == CallTracer.Level.NOTHING
                     ? TracedStep.EMPTY
-                    : new TracedStep(List.copyOf(hardwareUpdates), List.of());
+                    : new TracedStep(List.copyOf(hardwareUpdates), /* queries= */ List.of());
         }
         tracer.start(level);
         step.run();
@@ -126,6 +130,7 @@ final class TracedTwin {
         try {
             return code.get();
         } catch (Throwable e) {
+            // This resets the hang detector, and rethrows errors that are not the design's fault.
             Thrown.caught(e);
             return null;
         }

@@ -24,7 +24,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * after: every object whose diagram state has changed has taken an arrow.
  *
  * <p>The search of {@code explore} cannot be used, because it stores no edges. With contpte, the reference
- * implementation runs along, since only its PTEs have {@code PTE_CONT}.
+ * implementation runs too, since only its PTEs have {@code PTE_CONT}.
  */
 final class ArrowSearch {
     /**
@@ -39,7 +39,10 @@ final class ArrowSearch {
             @Nullable Snapshot implementation,
             List<Op> steps) {}
 
-    /** What tells two states apart. Whether a contpte block is folded is no part of the specification's state. */
+    /**
+     * What tells two states apart. The specification does not know whether a contpte block is folded (has
+     * {@code PTE_CONT}), so that is added.
+     */
     private record Visited(Machine machine, List<DiagramState> contpteBlocks) {}
 
     private record ArrowByOperation(Arrow arrow, Class<? extends Op> operation) {}
@@ -63,7 +66,10 @@ final class ArrowSearch {
         this.implementation = new Implementation(kernel, preset.bounds());
     }
 
-    /** A shortest trace for each arrow and operation that leaves one of the preset's first {@code states} states. */
+    /**
+     * Expands the first {@code states} states of the preset. Returns a shortest trace for each combination of arrow and
+     * operation that was seen.
+     */
     static List<ArrowTrace> run(Preset preset, int states) {
         ArrowSearch search = new ArrowSearch(preset);
         search.enqueueIfNew(Machine.boot(preset.bounds()), List.of());
@@ -76,7 +82,8 @@ final class ArrowSearch {
     /** Takes each step that the state allows. */
     private void expand(Node node) {
         for (Op op : operations) {
-            if (op.guard(node.machine()) == null) {
+            boolean isEnabled = op.guard(node.machine()) == null;
+            if (isEnabled) {
                 take(node, op);
             }
         }
@@ -92,11 +99,13 @@ final class ArrowSearch {
         if (snapshot != null) {
             kernel.restore(snapshot);
             implementation.run(op);
+            // Copy the implementation's permitted choices into the specification's state.
             after = implementation.adopted(after);
         }
         List<Op> steps = new ArrayList<>(node.steps());
         steps.add(op);
-        for (Arrow arrow : node.projection().arrowsTo(enqueueIfNew(after, steps))) {
+        Projection projectionAfter = enqueueIfNew(after, steps);
+        for (Arrow arrow : node.projection().arrowsTo(projectionAfter)) {
             shortest.putIfAbsent(new ArrowByOperation(arrow, op.getClass()), new ArrowTrace(arrow, preset, steps));
         }
     }

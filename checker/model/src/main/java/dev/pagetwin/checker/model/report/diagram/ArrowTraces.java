@@ -34,7 +34,7 @@ public final class ArrowTraces {
 
     /**
      * Orders the traces of one arrow, best first. The diagrams describe arm64, so a trace for SPARC ADI is used only
-     * where arm64 has none. Otherwise the shorter is better.
+     * where arm64 has none. Otherwise the shorter trace is better.
      */
     static final Comparator<ArrowTrace> PREFERRED = Comparator.comparing(ArrowTrace::adi)
             .thenComparingInt(trace -> trace.steps().size());
@@ -62,6 +62,7 @@ public final class ArrowTraces {
     public static ArrowTraces recorded() {
         ArrowTraces recorded = new ArrowTraces();
         Map<String, Preset> presets = new HashMap<>();
+        // The alphabet of a preset is the set of all its steps. Here each step is looked up by its text.
         Map<String, Map<String, Op>> alphabets = new HashMap<>();
         for (String line :
                 Resource.text(ArrowTraces.class, FILE).lines().skip(1).toList()) {
@@ -89,8 +90,9 @@ public final class ArrowTraces {
 
     /** Keeps a trace unless a better one is known for its arrow and operation. */
     private void add(ArrowTrace trace) {
-        traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(Comparator.comparingInt(Ops.KINDS::indexOf)))
-                .merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));
+        Comparator<OpKind> inCatalogueOrder = Comparator.comparingInt(Ops.KINDS::indexOf);
+        Map<OpKind, ArrowTrace> byOperation = traces.computeIfAbsent(trace.arrow(), unused -> new TreeMap<>(inCatalogueOrder));
+        byOperation.merge(trace.operation(), trace, BinaryOperator.minBy(PREFERRED));
     }
 
     /** The arrows of a diagram, in the order of its states. */

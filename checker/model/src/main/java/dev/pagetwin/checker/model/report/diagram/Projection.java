@@ -32,7 +32,7 @@ public final class Projection {
 
     private Projection() {}
 
-    /** Projects a machine onto every diagram but that of contpte, which needs an implementation. */
+    /** Projects a machine onto every diagram except the contpte diagram, which needs an implementation's PTEs. */
     public static Projection of(Machine m) {
         Projection projection = new Projection();
         for (MmId mm : m.bounds().mmIds()) {
@@ -73,6 +73,7 @@ public final class Projection {
 
     /** Projects the state after one step of a run onto every diagram. */
     public static Projection of(RecordedRun run, int step) {
+        // A RecordedRun.Frame is the snapshot after one step, and not a page frame.
         RecordedRun.Frame frame = run.frames().get(step);
         Machine m = frame.spec().machine();
         return m.bounds().cont() > 0 ? of(m, frame.implOnly().words()) : of(m);
@@ -130,8 +131,8 @@ public final class Projection {
     }
 
     /**
-     * Whether the tags of an address are in its page, saved, or both. Null if it has no tags, or neither a present PTE
-     * nor a swap entry.
+     * Where the tags of an address are: in its page, saved for its swap slot, or both. Null if the address has no tags.
+     * Also null if it has neither a present PTE nor a swap entry.
      */
     private static @Nullable DiagramState placeOfTags(Machine m, MmId mm, Va va) {
         Pte pte = m.mm(mm).ptes().get(va);
@@ -171,10 +172,14 @@ public final class Projection {
         if (m.slot(slot).state() != SlotState.IN_USE) {
             return DiagramState.SLOT_FREE;
         }
+        // users() counts the swap entries that refer to the slot.
         if (m.users(slot) == 0) {
             return DiagramState.SLOT_PAGE;
         }
-        return m.cachedAt(slot) != null || m.claimed(slot) ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
+        // The slot has swap entries. It may also be held by a page in the swap cache, or by a fault that bypasses the
+        // cache.
+        boolean isAlsoHeld = m.cachedAt(slot) != null || m.claimed(slot);
+        return isAlsoHeld ? DiagramState.SLOT_BOTH : DiagramState.SLOT_ENTRIES;
     }
 
     private static DiagramState savedTagsState(Machine m, SlotId slot) {
@@ -189,7 +194,8 @@ public final class Projection {
     }
 
     private static DiagramState tagStorageState(Machine m, Pfn block) {
-        if (!m.users(block).isEmpty()) {
+        boolean holdsTagsOfSomePage = !m.users(block).isEmpty();
+        if (holdsTagsOfSomePage) {
             return DiagramState.BLOCK_TAGS;
         }
         if (m.claimed(block)) {
@@ -198,9 +204,13 @@ public final class Projection {
         return m.empty(block) ? DiagramState.BLOCK_FREE : DiagramState.BLOCK_DATA;
     }
 
-    /** The first mapped PTE of a block decides. Null while a PMD maps the block. */
+    /**
+     * Whether a contpte block is empty, folded (has {@code PTE_CONT}) or unfolded. Its first mapped PTE decides. Null
+     * while a PMD maps the block.
+     */
     private static @Nullable DiagramState contpteState(Machine m, MmId mm, List<Va> block, Map<String, Long> rawPtes) {
-        if (m.alive(mm) && m.mm(mm).leafOf(block.get(0)) != null) {
+        boolean isPmdMapped = m.alive(mm) && m.mm(mm).leafOf(block.get(0)) != null;
+        if (isPmdMapped) {
             return null;
         }
         for (Va va : block) {

@@ -36,7 +36,10 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * {@code cex.js} draws the state from the JSON of {@link StateData}.
  */
 public final class CexPage {
-    /** More differences would push the hook calls out of view. The table of the state marks them all. */
+    /**
+     * The most differences listed at the top. More would push the hook calls out of view, and the table of the state
+     * marks them all anyway.
+     */
     private static final int DIFFERENCES_SHOWN = 3;
 
     /** A {@link HookText.Row} whose place links to the source. */
@@ -130,7 +133,7 @@ public final class CexPage {
         return Templates.page(CexPage.class, "cex", model, "cex.js", "cex.css");
     }
 
-    /** Indents the later steps of a call, and names the call where another has come in between. */
+    /** Indents the later steps of a call. Where a call resumes after a step of another call, adds its name. */
     private void groupByCall() {
         Bounds bounds = recording.frames().get(0).spec().machine().bounds();
         // For each step, the index of the first step of its call.
@@ -169,7 +172,7 @@ public final class CexPage {
         model.put("moreDifferences", more > 0 ? Phrases.count(more, "more difference") : "");
     }
 
-    /** Says so if the states are not those of the failure; otherwise empty. */
+    /** A warning if the states on the page do not show the recorded failure; otherwise empty. */
     private String replayWarning(Divergence recorded) {
         if (design == null) {
             return "Shown as recorded, not replayed: the states are the specification's. Give show the design to see its own.";
@@ -194,8 +197,13 @@ public final class CexPage {
     }
 
     /**
-     * Adds three groups of steps: those up to the failure; those with which the progress check then tried to finish all
-     * calls and free all memory; and those after which a program sees the failure.
+     * Adds three groups of steps:
+     *
+     * <ol>
+     *   <li>the steps up to the failure;
+     *   <li>the steps with which the progress check then tried to finish all calls and free all memory;
+     *   <li>the further steps that a program needs to see the failure.
+     * </ol>
      */
     private void addSteps(Counterexample cex) {
         int failing = cex.steps().size();
@@ -238,6 +246,7 @@ public final class CexPage {
     private @Nullable TracedStep callsOfNextStep() {
         int number = steps.size() + 1;
         boolean isInRecordedRange = number > recording.firstStep() && number <= recording.lastStep();
+        // Within the recorded range, a missing entry means that the step made no calls. Outside it, they are unknown.
         return isInRecordedRange
                 ? recording.calls().getOrDefault(number, TracedStep.EMPTY)
                 : recording.calls().get(number);
@@ -267,7 +276,7 @@ public final class CexPage {
         return step;
     }
 
-    /** The link from a run's report to that of a counterexample in the same directory. */
+    /** The link from the report of a whole run to a counterexample's page in the same directory. */
     public static RunPage.Found link(Counterexample cex) {
         Divergence divergence = cex.divergence();
         String breaks =

@@ -10,6 +10,9 @@ import java.util.function.ToDoubleFunction;
 /**
  * Draws the charts of the HTML reports. Each method returns the text of an SVG image, whose {@code label} describes it
  * to screen readers.
+ *
+ * <p>The first argument of each {@link Svg} method is a CSS class, or empty. In {@code svg.text}, "start", "middle" or
+ * "end" says which part of the text lies at the given position.
  */
 public final class Plots {
     // All sizes are in pixels. Bar charts:
@@ -99,7 +102,9 @@ public final class Plots {
         return svg.done();
     }
 
-    /** A bar chart on a log scale. Each row has an outline for the value before, and a filled bar for that after. */
+    /**
+     * A bar chart on a log scale. Each row has an outline for the value before, and a filled bar for the value after.
+     */
     static String pairs(String label, Map<String, BeforeAndAfter> values) {
         long highest = values.values().stream()
                 .mapToLong(pair -> Math.max(pair.before(), pair.after()))
@@ -161,6 +166,7 @@ public final class Plots {
         drawAxes(svg, xTitle, yTitle, maxX, maxY);
         Set<Long> usedTextRows = new HashSet<>();
         curves.forEach((name, points) -> {
+            // Scale the points to the chart. In SVG, y grows downwards.
             List<Point> pixels = points.stream()
                     .map(point -> new Point(
                             CHART_LEFT + CHART_WIDTH * point.x() / maxX,
@@ -200,7 +206,7 @@ public final class Plots {
         svg.text("", end.x() + 4, y + 3, "start", name);
     }
 
-    /** The highest coordinate of any point; 1 instead of 0, so that it can be divided by. */
+    /** The highest coordinate of any point. Returns 1 instead of 0, because callers divide by the result. */
     private static double maximum(Map<String, List<Point>> curves, ToDoubleFunction<Point> coordinate) {
         double max = curves.values().stream()
                 .flatMap(List::stream)

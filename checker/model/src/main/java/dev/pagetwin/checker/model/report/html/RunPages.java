@@ -28,7 +28,7 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * each with a title, a note, a chart, and the headings and rows of a table. Any part but the title may be empty. A
  * heading that begins with {@code >} aligns its column to the right.
  *
- * <p>Each {@code of} method takes the links to the pages of the counterexamples that were {@code found}. Sections that
+ * <p>In each {@code of} method, {@code found} holds the links to the pages of the run's counterexamples. Sections that
  * depend on timing come last.
  */
 public final class RunPages {
@@ -36,7 +36,7 @@ public final class RunPages {
 
     // ---- hunt
 
-    /** The HTML report of a search for seeded bugs. */
+    /** The HTML report of a search for seeded (deliberately planted) bugs. */
     public static RunPage of(HuntReport report, List<Found> found, Throughput throughput) {
         List<Section> sections = new ArrayList<>();
         sections.add(lengthsSection(report));
@@ -54,6 +54,7 @@ public final class RunPages {
             Counterexample cex = row.caught().counterexample();
             String foundBy = cex == null ? "not found" : "random search, seed " + report.seed();
             long length = cex == null ? 0 : cex.steps().size();
+            // found() is the failing run before shrinking.
             long before = row.caught().found().size();
             if (cex != null) {
                 pairs.put(bug.id(), new Plots.BeforeAndAfter(before, length));
@@ -152,6 +153,7 @@ public final class RunPages {
             for (int operation = 0; operation < Ops.KINDS.size(); operation++) {
                 RaceCoverage.Race race = new RaceCoverage.Race(InFlight.ALL.get(activity), Ops.KINDS.get(operation));
                 long count = races.taken(activity, operation);
+                // The reason why this race cannot occur, or null if it can.
                 String why = ImpossibleRaces.why(race);
                 if (count > 0) {
                     row.add(Plots.Cell.hit(race + ": " + Plots.grouped(count) + " times"));
@@ -174,9 +176,13 @@ public final class RunPages {
                 missed);
     }
 
-    /** The replayed counterexamples: those that the chosen design fails, or else which seeded bugs they reproduce. */
+    /**
+     * The section on the replayed counterexamples. If the user has chosen a design, it lists the counterexamples that
+     * the design fails. Otherwise it says which seeded bugs were reproduced.
+     */
     private static Section replaySection(CheckReport report) {
-        if (report.replayed().onTarget()) {
+        boolean checksChosenDesign = report.replayed().onTarget();
+        if (checksChosenDesign) {
             List<List<String>> failures = report.replayed().findings().stream()
                     .map(line -> List.of(line))
                     .toList();
