@@ -103,7 +103,7 @@ class ReferenceBugTest {
     @Test
     @Tag("slow")
     void aReferenceThatThrowsFailsUnderItsOwnName() throws Exception {
-        breakPath("large", "LargeSwapIn", "exists \\?", "true ?");
+        breakPath("large", "LargeSwapIn", "first \\+ i >= k\\.geometry\\.slots\\(\\)", "false");
         CliRun run = withBrokenReference("replay", steps().toString(), "--design=mte-slab", "--out=" + temp);
         assertFailsWithAFile(run, "a bug of the reference implementation, and not of mte-slab", "FAIL: mte crashes");
 
