@@ -18,8 +18,8 @@ import java.util.function.Function;
  * The outcome that the specification allows for a step that the implementation has just run. The {@link StepChecker}
  * compares the implementation with this outcome.
  *
- * <p>Most steps have exactly one allowed outcome. There are two exceptions, in which this class picks the one that the
- * implementation has taken:
+ * <p>Most steps have exactly one allowed outcome. There are two exceptions. In both, this class picks the outcome that
+ * the implementation has taken:
  *
  * <ul>
  *   <li>A design may have a choice of results; see {@link Refinement}.
@@ -28,7 +28,7 @@ import java.util.function.Function;
  * </ul>
  *
  * @param outcome the specification's result and the state after the step
- * @param byChoice whether the design has chosen another result than the reference implementation would
+ * @param byChoice whether the design has chosen a different result from the reference implementation's
  * @param lostDirtyBit whether the implementation has reached no allowed outcome of a race, and lacks a dirty bit that
  *     {@code outcome} has
  */
@@ -40,20 +40,21 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
      * @param answer the result that the implementation has returned
      */
     static Allowed of(Op op, Machine before, Result answer, Implementation impl, Compare compare) {
+        // The bit that hardware has set in a PTE during the step, or null if it has set none.
         HardwareEvent.Marked hardwareUpdate = impl.log().mark();
         PteRace access = Raced.accessDuring(op);
         if (access != null && hardwareUpdate != null) {
             Function<Machine, Outcome> step =
                     state -> withoutRace(op, state, answer, compare).outcome();
-            List<Outcome> orders = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), step));
-            // A store has hit a contpte block while the step was unfolding it. The dirty bit may then have spread to
-            // other PTEs of the block.
+            List<Outcome> outcomes = new ArrayList<>(access.outcomes(before, hardwareUpdate.contiguous(), step));
+            // A store has hit a contpte block while the step was unfolding it (clearing PTE_CONT). The dirty bit may
+            // then have spread to other PTEs of the block.
             boolean storedDuringUnfold =
                     hardwareUpdate.dirty() && !hardwareUpdate.contiguous() && wasFolded(access, impl.events());
             if (storedDuringUnfold) {
-                orders.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
+                outcomes.addAll(new SpreadDirtyBit(access, before, impl.machine(before)).outcomes(step));
             }
-            return ofRace(access, answer, impl, orders);
+            return ofRace(access, answer, impl, outcomes);
         }
         return withoutRace(op, before, answer, compare);
     }
@@ -88,24 +89,26 @@ record Allowed(Outcome outcome, boolean byChoice, boolean lostDirtyBit) {
     }
 
     /**
-     * Picks among the outcomes of a race the one that the implementation has reached. If it has reached none, the step
-     * will fail, and the outcome only serves the report: preferably one that shows a lost dirty bit, else the first.
+     * Picks the outcome of a race that the implementation has reached. If it has reached none, the step will fail, and
+     * the outcome is used only for the report. An outcome that shows a lost dirty bit is then preferred, and otherwise
+     * the first outcome is used.
      *
-     * @param orders one outcome for each order in which the step and the access may take effect
+     * @param outcomes one outcome for each order in which the step and the access may take effect
      */
-    private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> orders) {
+    private static Allowed ofRace(PteRace access, Result answer, Implementation impl, List<Outcome> outcomes) {
         Outcome withLostDirtyBit = null;
-        for (Outcome order : orders) {
-            Machine actual = impl.machine(order.machine());
-            if (order.result().equals(answer) && Refinement.brokenBy(order.machine(), actual) == null) {
-                return exactly(order);
+        for (Outcome candidate : outcomes) {
+            Machine actual = impl.machine(candidate.machine());
+            // brokenBy() is null if the implementation's state is an allowed variation of the specification's.
+            if (candidate.result().equals(answer) && Refinement.brokenBy(candidate.machine(), actual) == null) {
+                return exactly(candidate);
             }
-            if (withLostDirtyBit == null && access.lacksDirtyBit(actual, order.machine())) {
-                withLostDirtyBit = order;
+            if (withLostDirtyBit == null && access.lacksDirtyBit(actual, candidate.machine())) {
+                withLostDirtyBit = candidate;
             }
         }
         return withLostDirtyBit == null
-                ? exactly(orders.get(0))
+                ? exactly(outcomes.get(0))
                 : new Allowed(withLostDirtyBit, /* byChoice= */ false, /* lostDirtyBit= */ true);
     }
 

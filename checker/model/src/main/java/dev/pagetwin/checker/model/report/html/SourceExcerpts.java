@@ -56,7 +56,7 @@ final class SourceExcerpts {
     /** A source line, and whether lines are left out before it. */
     record Line(int number, String text, boolean followsGap) {}
 
-    /** What is shown of a file. {@code origin} is its path, or why it has no lines. */
+    /** What is shown of a file. {@code origin} is the file's path, or a message that says why no lines can be shown. */
     record Excerpt(String file, String origin, List<Line> lines) {}
 
     private final @Nullable Design design;
@@ -114,7 +114,7 @@ final class SourceExcerpts {
                     .isEmpty();
             boolean isInOpening = places.contains(NO_LINE) && number <= LINES_OF_WHOLE_FILE;
             if (isNear || isInOpening) {
-                lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), number > previous + 1));
+                lines.add(new Line(number, text.get(number - 1).replace("\t", "    "), /* followsGap= */ number > previous + 1));
                 previous = number;
             }
         }
@@ -127,8 +127,8 @@ final class SourceExcerpts {
      *
      * <ol>
      *   <li>the directories from which the design was compiled;
-     *   <li>each entry of its class path, the working directory, and their parents, with each of the
-     *       {@link #SOURCE_ROOTS} and the packages of the design's classes.
+     *   <li>each entry of its class path, the working directory, and their parents. Below each of these, it tries every
+     *       combination of one of the {@link #SOURCE_ROOTS} and a package of the design's classes.
      * </ol>
      *
      * <p>A file of pagetwin is looked for in the same way, starting from the checkout.
@@ -137,7 +137,9 @@ final class SourceExcerpts {
         List<Path> startDirectories = new ArrayList<>();
         Set<String> packages = new LinkedHashSet<>();
         DesignOrigin origin = design == null ? DesignOrigin.BUILT_IN : design.origin();
-        if (!origin.classes().isEmpty() && !file.contains("/")) {
+        // A file of pagetwin is named with its directories, and a built-in design has no loaded classes.
+        boolean isFileOfUsersDesign = !origin.classes().isEmpty() && !file.contains("/");
+        if (isFileOfUsersDesign) {
             for (Path directory : origin.sourceDirectories()) {
                 if (Files.isRegularFile(directory.resolve(file))) {
                     return directory.resolve(file);
@@ -152,6 +154,7 @@ final class SourceExcerpts {
         } else {
             startDirectories.add(Path.of(System.getProperty("pagetwin.root", "")));
         }
+        // Always try the working directory, and the default package.
         startDirectories.add(Path.of(""));
         packages.add("");
         for (Path start : startDirectories) {

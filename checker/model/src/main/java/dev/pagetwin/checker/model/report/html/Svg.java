@@ -10,8 +10,8 @@ import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 
 /**
- * Writes an SVG image, one element for each call, until {@link #done}. Coordinates are pixels from the top left corner.
- * The {@code style} of an element is its CSS class, from which it gets its colours.
+ * Writes an SVG image, one element for each method call. {@link #done} returns the text. Coordinates are pixels from
+ * the top left corner. The {@code style} of an element is its CSS class, from which it gets its colours.
  */
 public final class Svg {
     private static final XMLOutputFactory FACTORY = XMLOutputFactory.newDefaultFactory();
@@ -40,6 +40,7 @@ public final class Svg {
     /** Formats a number with at most two decimals, independent of locale. */
     static String number(double value) {
         String fixed = String.format(Locale.ROOT, "%.2f", value);
+        // Remove trailing zeros, and the point if no decimals remain.
         return fixed.contains(".") ? fixed.replaceFirst("\\.?0+$", "") : fixed;
     }
 
@@ -60,6 +61,7 @@ public final class Svg {
     }
 
     public Svg line(String style, double x1, double y1, double x2, double y2) {
+        // In an SVG path, M moves to a point and L draws a line to a point.
         return path(style, "M" + point(x1, y1) + "L" + point(x2, y2));
     }
 
@@ -68,7 +70,7 @@ public final class Svg {
         String coordinates = points.stream()
                 .map(point -> number(point.x()) + "," + number(point.y()))
                 .collect(Collectors.joining(" "));
-        return element("polyline", style, "", "points", coordinates);
+        return element("polyline", style, /* title= */ "", "points", coordinates);
     }
 
     private static String point(double x, double y) {
@@ -76,11 +78,11 @@ public final class Svg {
     }
 
     private Svg path(String style, String commands) {
-        return element("path", style, "", "d", commands);
+        return element("path", style, /* title= */ "", "d", commands);
     }
 
     /**
-     * Text anchored at x by {@code start}, {@code middle} or {@code end}.
+     * Writes text. {@code anchor} says which part of the text lies at x: {@code start}, {@code middle} or {@code end}.
      *
      * @throws IllegalStateException if the JDK's XML writer rejects the element
      */

@@ -18,17 +18,17 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * The state of one virtual page of one process: its PTE, and the folio and swap slot that the PTE leads to. Both the
- * model and a running kernel can produce this form, so it serves to compare and to print them.
+ * model and a running kernel can produce this form, so it is used to compare the two, and to print either.
  *
- * <p>It leaves out what need not agree: the numbers of frames and slots, data and tag values, and young bits.
- * {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
+ * <p>It leaves out details in which the two may differ: the numbers of frames and slots, data and tag values, and young
+ * bits. {@code PTE_CONT} and the dirty bits are there only if the caller adds them.
  *
  * @param mapcount the PTEs of all processes that map the same page; 0 unless this PTE maps a normal page
  * @param swapCount the swap entries of all processes for the page's slot; 0 if it has no slot
  */
 public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcount, int swapCount) {
     /** An address with no PTE and no page. */
-    public static final AbstractPage EMPTY = new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), 0, 0);
+    public static final AbstractPage EMPTY = new AbstractPage(Entry.NO_PTE, Backing.NO_FOLIO, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
 
     /** What the page table holds. */
     public enum Entry {
@@ -101,7 +101,7 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
 
     /** A page without flags and counts. */
     public static AbstractPage of(Entry pte, Backing folio) {
-        return new AbstractPage(pte, folio, Set.of(), 0, 0);
+        return new AbstractPage(pte, folio, Set.of(), /* mapcount= */ 0, /* swapCount= */ 0);
     }
 
     /** A page whose PTE is not present; {@code resident} says whether its content is in memory anyway. */
@@ -115,23 +115,24 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
             return EMPTY;
         }
         Pte pte = m.mm(mm).ptes().get(va);
-        boolean pmd = m.mm(mm).leafOf(va) != null;
+        boolean isPmdMapped = m.mm(mm).leafOf(va) != null;
         if (pte instanceof Pte.Present present) {
-            return mapped(m, present).with(Flag.PMD, pmd);
+            return mapped(m, present).with(Flag.PMD, isPmdMapped);
         }
         if (pte instanceof Pte.Zero zero) {
             return of(Entry.of(zero.prot()), Backing.ZERO_PAGE).with(Flag.TAGGED_PTE, zero.tagged() && zero.readable());
         }
         if (pte instanceof Pte.Swap swap) {
-            return absent(Entry.SWAP_ENTRY, m.cachedAt(swap.slot()) != null)
+            return absent(Entry.SWAP_ENTRY, /* resident= */ m.cachedAt(swap.slot()) != null)
                     .with(Flag.EXCLUSIVE, swap.exclusive())
                     .withSlot(m, swap.slot());
         }
         if (pte instanceof Pte.Migration migration) {
-            boolean exclusive = migration.exclusive() && m.offset(mm, va) == null;
-            return absent(Entry.MIGRATION_ENTRY, true)
+            boolean isAnonymous = m.offset(mm, va) == null;
+            boolean exclusive = migration.exclusive() && isAnonymous;
+            return absent(Entry.MIGRATION_ENTRY, /* resident= */ true)
                     .with(Flag.EXCLUSIVE, exclusive)
-                    .with(Flag.PMD, pmd);
+                    .with(Flag.PMD, isPmdMapped);
         }
         Offset offset = m.offset(mm, va);
         return absent(Entry.NO_PTE, offset != null && isResident(m, offset));
@@ -157,9 +158,11 @@ public record AbstractPage(Entry pte, Backing folio, Set<Flag> flags, int mapcou
     }
 
     private AbstractPage withSlot(Machine m, @Nullable SlotId slot) {
-        return slot == null
-                ? this
-                : withSlot(m.users(slot), m.tagStore().saved().has(slot));
+        if (slot == null) {
+            return this;
+        }
+        int swapEntries = m.users(slot);
+        return withSlot(swapEntries, /* savedTags= */ m.tagStore().saved().has(slot));
     }
 
     /** This page with a swap slot that has this swap count. */

@@ -45,7 +45,7 @@ final class InferredBounds {
     /** The most PTEs in a contpte block. */
     private static final int MAX_CONT = 1024;
 
-    /** Bounds that serve only to read the id of any swap device. */
+    /** Bounds with the most swap devices, which are used only to parse a device's id. The other sizes do not matter. */
     private static final Bounds WITH_ALL_DEVICES =
             new Bounds(1, 1, 1, /* slots= */ MAX_DEVICES, 1, 1, 1, Profile.DEFAULT).withDevices(MAX_DEVICES);
 
@@ -89,18 +89,21 @@ final class InferredBounds {
     }
 
     /**
-     * Adds a tag value that no step uses. Frames boot with the highest tag, and if a step stored that too, a stale
-     * tag would look like the stored one.
+     * Adds a tag value that no step uses. At boot, all frames hold the highest tag. If a step stored that same tag, a
+     * stale tag could not be told from a stored tag.
      */
     private void addSpareTag() {
         raiseTo("tags", Math.min(sizes.getOrDefault("tags", 2) + 1, LARGEST.tags()));
     }
 
-    /** Takes over the settings that the other sizes depend on. */
+    /**
+     * Copies the file's settings for {@code cont}, {@code order} and {@code devices}, because other sizes depend on
+     * them.
+     */
     private void includeSettings(Map<String, Word> settings) throws CexException {
         includeSetting(settings, "cont", MAX_CONT);
         if (sizes.containsKey("order")) {
-            // A smaller folio would fill no contpte block.
+            // The steps use large folios. Make these folios at least as large as a contpte block.
             int blockOrder = Integer.numberOfTrailingZeros(sizes.getOrDefault("cont", 1));
             raiseTo("order", Math.min(blockOrder, Bounds.MAX_ORDER));
         }
@@ -141,7 +144,7 @@ final class InferredBounds {
         int length = length(step);
         for (OpKind.Arg arg : step.kind().args()) {
             int value = givenNumber(step, arg);
-            String size = boundOf(arg);
+            String size = sizeNameOf(arg);
             switch (size) {
                 // No size limits this argument.
                 case "" -> {}
@@ -163,21 +166,23 @@ final class InferredBounds {
                 continue;
             }
             if (arg.type() == Pfn.class || arg.type() == SlotId.class) {
-                increase(boundOf(arg), folioPages());
+                increase(sizeNameOf(arg), folioPages());
             } else if (arg.name().equals("child") || arg.name().equals("to")) {
-                increase(boundOf(arg), length(step));
+                increase(sizeNameOf(arg), length(step));
             }
         }
     }
 
-    /** To finish a call, the kernel may swap in or copy each page that is mapped. */
+    /**
+     * Adds frames for a {@code finish} line. To finish a call, the kernel may swap in or copy each page that is mapped.
+     */
     private void leaveRoomToFinish(List<WrittenStep> steps) {
         int addresses = sizes.getOrDefault("mms", 1) * sizes.getOrDefault("vas", 1);
         increase("pages", Math.min(addresses, steps.size() * folioPages()));
     }
 
     /** The name of the size that limits an argument; empty if none does. */
-    private static String boundOf(OpKind.Arg arg) {
+    private static String sizeNameOf(OpKind.Arg arg) {
         return switch (arg.name()) {
             case "mm", "child" -> "mms";
             case "off" -> "offsets";

@@ -32,13 +32,14 @@ import org.checkerframework.checker.nullness.qual.Nullable;
 
 /**
  * Completes a hand-written step. A line of a {@link StepFile} may omit arguments, such as the frame that a fault
- * allocates. This class holds the values to try for each argument: the given one, or else its defaults in order of
- * preference. Each combination of values is a <em>candidate</em> operation, and {@link #choose} picks the first that
- * suits the current state.
+ * allocates. This class holds the values to try for each argument: the value on the line, or else the argument's
+ * defaults in order of preference. Each combination of values is a <em>candidate</em> operation, and {@link #choose}
+ * picks the first that suits the current state.
  *
  * <p>A candidate is <em>possible</em> if the specification does not reject it. If none is possible, the <em>nearest
- * miss</em> is chosen, so that the error message gives a useful reason: the first candidate that is rejected for
- * something other than a {@link #WRONG_CHOICE}.
+ * miss</em> is chosen, so that the error message gives a useful reason. The nearest miss is the first candidate whose
+ * rejection is not in {@link #WRONG_CHOICE}. {@code op.guard(machine)} returns the reason for a rejection, or null if
+ * the candidate is possible.
  *
  * <p>A parameter {@code inRelease} tells which operations the modelled Linux release has.
  */
@@ -61,7 +62,7 @@ public final class StepCandidates {
     /** The values to try for each argument, in order of preference. */
     private final List<List<@Nullable Object>> domains;
 
-    /** The indices of the arguments, starting with the one that varies fastest from one candidate to the next. */
+    /** The indices of the arguments, starting with the argument that varies fastest from one candidate to the next. */
     private final List<Integer> fastestFirst = new ArrayList<>();
 
     /** The access by another CPU that the line asks to race with the step, or null. */
@@ -109,7 +110,7 @@ public final class StepCandidates {
      * Parses one step in the syntax of a {@link StepFile}, and chooses the arguments that it omits. The step need not
      * be possible.
      *
-     * @throws CexException if the text is no step within the machine's bounds
+     * @throws CexException if the text is not a step within the machine's bounds
      */
     public static Op read(String text, Machine machine) throws CexException {
         // The text is line 1 of a file without a name.
@@ -120,10 +121,13 @@ public final class StepCandidates {
         if (step.expected() != null) {
             throw name.unexpected("a result", "only a step");
         }
-        return of(step, machine.bounds(), "").choose(machine, /* expected= */ null, op -> true);
+        return of(step, machine.bounds(), /* file= */ "").choose(machine, /* expected= */ null, /* inRelease= */ op -> true);
     }
 
-    /** The steps of a kind whose arguments have these values, in order of preference. */
+    /**
+     * The candidates for one kind of operation. {@code values} lists the values of each argument, in order of
+     * preference.
+     */
     public static StepCandidates of(OpKind kind, Function<OpKind.Arg, List<@Nullable Object>> values) {
         List<List<@Nullable Object>> domains = new ArrayList<>();
         for (OpKind.Arg arg : kind.args()) {
@@ -138,7 +142,7 @@ public final class StepCandidates {
         if (!possible.isEmpty() || domains.stream().anyMatch(List::isEmpty)) {
             return possible;
         }
-        return List.of(choose(machine, /* expected= */ null, op -> true));
+        return List.of(choose(machine, /* expected= */ null, /* inRelease= */ op -> true));
     }
 
     /** The values to try for an omitted argument. Writes come before reads, and large folios before small ones. */
@@ -160,8 +164,15 @@ public final class StepCandidates {
     }
 
     /**
-     * Returns the first candidate that is rejected as the line expects, else the first possible one, else the nearest
-     * miss. Failing all those, returns the first candidate, preferably one that the release has.
+     * Picks a candidate by the first of these rules that applies:
+     *
+     * <ol>
+     *   <li>the first candidate that is rejected for the reason that the line expects;
+     *   <li>the first possible candidate;
+     *   <li>the nearest miss;
+     *   <li>the first candidate that the modelled release has;
+     *   <li>the first candidate.
+     * </ol>
      */
     Op choose(Machine machine, @Nullable Result expected, Predicate<Op> inRelease) {
         Op chosen = null;

@@ -56,6 +56,8 @@ public final class StepFile {
         this.lines = lines;
         this.bounds = settings.bounds(lines);
         for (WrittenStep step : WrittenLine.steps(lines)) {
+            // A bulk step is a whole system call on a range of pages. The machine's size is not inferred for such a
+            // step.
             if (WrittenStep.isBulk(step.kind()) && !settings.hasBounds()) {
                 throw new CexException(name, step.line(), 1, "a bulk step needs the bounds line of its counterexample");
             }
@@ -87,6 +89,7 @@ public final class StepFile {
         for (Line line : readLines(name, bytes)) {
             Words words = line.words();
             Word keyword = keyword(words);
+            // A wrapped line has one piece for each line of the file. Errors name the first.
             int number = line.pieces().get(0).number();
             if (keyword.is(Finish.WORD)) {
                 if (words.hasMore()) {
@@ -118,7 +121,7 @@ public final class StepFile {
             number++;
             String withoutComment = row.split("#", 2)[0];
             String text = Texts.printable(withoutComment.replace('\t', ' ').stripTrailing());
-            // A separator after the first step starts the footer. One before it is skipped.
+            // A separator after the first step starts the footer. A separator before the first step is skipped.
             if (text.equals(SEPARATOR) && !lines.stream().allMatch(StepFile::isSetting)) {
                 break;
             }
@@ -128,7 +131,7 @@ public final class StepFile {
             if (!lines.isEmpty() && CONTINUATION.matcher(text).lookingAt()) {
                 lines.add(joined(lines.remove(lines.size() - 1), text, number));
             } else {
-                lines.add(new Line(name, text, List.of(new Line.Piece(0, number, 0))));
+                lines.add(new Line(name, text, List.of(new Line.Piece(/* at= */ 0, number, /* before= */ 0))));
             }
         }
         // Accept the spellings of earlier versions.
@@ -143,7 +146,9 @@ public final class StepFile {
     private static Line joined(Line start, String continuation, int number) {
         String rest = continuation.stripLeading();
         List<Line.Piece> pieces = new ArrayList<>(start.pieces());
-        pieces.add(new Line.Piece(start.text().length() + 1, number, continuation.length() - rest.length()));
+        int offsetInJoinedText = start.text().length() + 1;
+        int indentation = continuation.length() - rest.length();
+        pieces.add(new Line.Piece(offsetInJoinedText, number, indentation));
         return new Line(start.file(), start.text() + " " + rest, pieces);
     }
 

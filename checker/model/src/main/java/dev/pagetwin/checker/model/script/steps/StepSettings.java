@@ -26,8 +26,8 @@ import org.checkerframework.checker.nullness.qual.Nullable;
  * configuration. Bounds are sizes of the machine, such as {@code pages=4}. The profile sets the kernel's behaviour,
  * such as {@code slotcache=off}.
  *
- * <p>All are optional. {@link #bounds} fills in what is missing, writes complete lines as a counterexample file has
- * them, and has that file's {@link BoundsReader} read them.
+ * <p>All are optional. {@link #bounds} fills in what is missing, and builds complete lines in the format of a
+ * counterexample file. It then parses these lines with {@link BoundsReader}.
  */
 final class StepSettings {
     static final Set<String> KEYWORDS = Set.of("preset", "bounds", "profile");
@@ -72,8 +72,8 @@ final class StepSettings {
         } else {
             defaults.putAll(parsePairs(Printer.bounds(base.bounds())));
         }
-        defaults.putAll(parsePairs(
-                Printer.profile(base == null ? Profile.DEFAULT : base.bounds().profile())));
+        Profile baseProfile = base == null ? Profile.DEFAULT : base.bounds().profile();
+        defaults.putAll(parsePairs(Printer.profile(baseProfile)));
         Profile parsed = BoundsReader.profile(completedLine(BoundsReader.PROFILE, profile, defaults));
         Bounds bounds = BoundsReader.bounds(completedLine(BoundsReader.SIZES, sizes, defaults), parsed);
         requireConsistent(bounds, parsed);
@@ -82,7 +82,8 @@ final class StepSettings {
 
     /** Refuses settings that are valid alone but not together. */
     private void requireConsistent(Bounds bounds, Profile parsed) throws CexException {
-        // If scrub= conflicts with regions=, point at one that the file has given. No preset has this conflict itself.
+        // If scrub= conflicts with regions=, the error points at whichever of the two the file has given. No preset has
+        // this conflict itself.
         Word scrubOrRegions = profile.containsKey("scrub") ? profile.get("scrub") : sizes.get("regions");
         if (scrubOrRegions != null) {
 
@@ -100,6 +101,7 @@ final class StepSettings {
     }
 
     private static boolean hasSlotCache(LinuxRelease release) {
+        // A release has a slot cache if it has the step that flushes one.
         return release.takes(new FlushSlot(SlotId.of(0)));
     }
 
@@ -120,7 +122,7 @@ final class StepSettings {
         return null;
     }
 
-    /** The given profile settings that this profile does not have. */
+    /** The file's profile settings, as {@code key=value}, that {@code actual} does not match. */
     List<String> missingFrom(Profile actual) {
         Map<String, String> values = parsePairs(Printer.profile(actual));
         values.put("cpu", actual.cpu().text());
@@ -149,7 +151,7 @@ final class StepSettings {
      */
     private Words completedLine(List<String> keys, Map<String, Word> given, Map<String, String> defaults) {
         StringBuilder text = new StringBuilder();
-        List<Line.Piece> pieces = new ArrayList<>(List.of(new Line.Piece(0, 1, 0)));
+        List<Line.Piece> pieces = new ArrayList<>(List.of(new Line.Piece(/* at= */ 0, /* number= */ 1, /* before= */ 0)));
         for (String key : keys) {
             Word word = given.get(key);
             if (word != null) {

@@ -43,7 +43,7 @@ public final class Transcript {
         text.append("profile ").append(Printer.profile(bounds.profile())).append('\n');
     }
 
-    /** Follows a run that has just begun, until the call of {@link #close}. */
+    /** Records each step of a run that has just begun, until {@link #close} is called. */
     public static Transcript following(LiveRun run) {
         Transcript transcript = new Transcript(run);
         run.afterEachStep(transcript::add);
@@ -53,10 +53,11 @@ public final class Transcript {
     /** Adds the step that the twin has just taken. */
     private void add(Op op) {
         Bounds bounds = twin.machine().bounds();
+        steps++;
         text.append(String.format(
                 Locale.ROOT,
                 "%-3d %-50s = %s\n",
-                ++steps,
+                steps,
                 OpText.of(op),
                 twin.result().text()));
         if (bounds.mms() * bounds.vas() <= MAX_FOLLOWED_PAGES) {
@@ -77,6 +78,7 @@ public final class Transcript {
         for (MmId mm : machine.bounds().mmIds()) {
             List<String> now = machine.bounds().vaIds().stream()
                     .map(va -> AbstractPage.of(machine, mm, va)
+                            // Only the implementation knows whether a PTE has PTE_CONT.
                             .with(AbstractPage.Flag.CONT, twin.implementation().isFolded(mm, va))
                             .toString())
                     .toList();
@@ -85,6 +87,8 @@ public final class Transcript {
             while (first < now.size()) {
                 String state = now.get(first);
                 int end = first;
+                // Extend the range over the pages that have just changed to this state. It stays empty if `first` is
+                // unchanged.
                 while (end < now.size()
                         && now.get(end).equals(state)
                         && !before.get(end).equals(state)) {
